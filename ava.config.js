@@ -61,6 +61,8 @@ const secondsOf = (file) => durations[testName(file)] ?? 0;
 export default {
   files: suites[TESTS],
   require: [['./dist/test/worker.js', { interop: interopPrefixes }]],
+  // Commands for a StatefulSet must not query the developer's own cluster.
+  environmentVariables: { KUBECONFIG: '/dev/null' },
   sortTestFiles: (a, b) => secondsOf(b) - secondsOf(a),
   // Most of the longer files spend part of their time waiting for elections and timeouts.
   concurrency: availableParallelism() + (TESTS === 'long' ? 0 : 1),

@@ -13,8 +13,8 @@ import { printPlan } from '../../wizard/plan/print.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { logPath } from '../../wizard/runtime/local/member-log.js';
 import { startMember } from '../../wizard/runtime/local/member-process.js';
-import { readMemberPid } from '../../wizard/runtime/local/pid-files.js';
 import { kitFiles } from '../../wizard/workspace/layout.js';
+import { readMemberPid } from '../../wizard/workspace/pid-files.js';
 import { freePorts } from '../ports.js';
 import { type Ended, main, quorate } from '../wizard/cli/commands/quorate.js';
 

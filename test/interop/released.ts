@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 const run = promisify(execFile);
 
 /** The commits that count as released, oldest first. */
-export type Release = '18d1078' | 'c15eedb';
+export type Release = '18d1078' | 'c15eedb' | 'cdcf0903';
 
 /** The first release. */
 export const released: Release = '18d1078';
@@ -15,6 +15,7 @@ export const released: Release = '18d1078';
 async function build(commit: Release, folder: string): Promise<void> {
   await run('sh', ['-c', `git archive ${commit} | tar -x -C "$0"`, folder]);
   await symlink(resolve('node_modules'), join(folder, 'node_modules'));
+  if (commit === 'cdcf0903') return void (await run(process.execPath, ['scripts/build.mjs'], { cwd: folder }));
   await run('npm', ['run', 'build:wire'], { cwd: folder });
   if (commit === '18d1078')
     await run(process.execPath, [resolve('node_modules', '.bin', 'tsc'), '--noCheck'], { cwd: folder });

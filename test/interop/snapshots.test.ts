@@ -109,7 +109,7 @@ etcd.serial(
     t.is(refused.code, 1);
     t.regex(
       refused.stderr,
-      /cannot restore into .*m1: it is not empty\nhint: stop the members and move their data away: quorate down --dir .*; mv /,
+      /cannot restore into .*m1: it is not empty\nhint: add --yes to replace the data; or stop the members and move their data away: quorate down --dir .*; mv /,
     );
     await fill(ours, 'later, and not in the snapshot');
     await replaceBy(t, ours, file('ours.db'));

@@ -85,6 +85,9 @@ export class LocalSite implements Site {
 
   isRunning = async (member: string): Promise<boolean> => (await this.#pidOf(member)) !== undefined;
 
+  hasLeftPartition = async (member: string): Promise<boolean> =>
+    ((await this.#pidOf(member)) ?? this.#suspended) !== this.#suspended;
+
   async loseDisk(member: string): Promise<void> {
     await this.stopHost(member);
     await rm(join(this.#dir, 'data', member), { recursive: true, force: true });

@@ -4,6 +4,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
+import { mayBeAlive } from '../../wizard/workspace/process-identity.js';
 import { until } from '../interop/until.js';
 import { signInLink } from '../wizard/portal/kits.js';
 import type { TestProvider } from '../wizard/portal/provider.js';
@@ -27,7 +28,9 @@ interface PortalContext {
 export class Portal {
   readonly #world: PortalContext;
   readonly #teardowns: (() => unknown)[] = [];
-  /** Undefined for a portal on a member's host. */
+  /** False for a portal on a member's host. */
+  #runsWithDir = false;
+  /** Undefined for one in the background. */
   #process: ChildProcess | undefined;
   #provider: TestProvider | undefined;
   #exists = false;
@@ -105,7 +108,7 @@ export class Portal {
   async use(user: string, action: string, request: () => Promise<Output>): Promise<Output> {
     let output = await request();
     for (let attempt = 0; output.code !== 0 && attempt < 3; attempt += 1) {
-      if (this.#process === undefined) await this.#world.repair();
+      if (!this.#runsWithDir) await this.#world.repair();
       await delay(2_000);
       output = await request();
     }
@@ -125,7 +128,16 @@ export class Portal {
   }
 
   async #start(): Promise<void> {
-    const { folder, operator, site } = this.#world;
+    const { folder, operator, site, model } = this.#world;
+    this.#runsWithDir = true;
+    // It then stops and starts with the members, which earlier releases can't do.
+    if (site.kind === 'local' && model.version === 'current') {
+      const { code, stderr } = await execute(
+        site.onAdminMachine(process.execPath, operator.main, 'portal', '--detach', '--dir', operator.dir),
+      );
+      if (code !== 0) throw new Violation('restart', `the portal does not start: ${stderr}`);
+      return;
+    }
     const path = join(folder, 'portal.log');
     const log = await open(path, 'w');
     const portal = spawn(...site.onAdminMachine(process.execPath, operator.main, 'portal', '--dir', operator.dir), {
@@ -145,10 +157,17 @@ export class Portal {
   async stop(): Promise<void> {
     const portal = this.#process;
     if (portal?.exitCode === null && portal.kill('SIGKILL')) await once(portal, 'exit');
+    const record = await readFile(join(this.#world.operator.dir, 'run/portal-process.json'), 'utf8').then(
+      JSON.parse,
+      () => undefined,
+    );
+    if (record === undefined || !mayBeAlive(record)) return;
+    process.kill(record.pid, 'SIGKILL');
+    await until('the portal has exited', async () => !mayBeAlive(record));
   }
 
   async restart(): Promise<void> {
-    if (this.#process === undefined) return;
+    if (!this.#runsWithDir) return;
     await this.stop();
     await this.#start();
   }

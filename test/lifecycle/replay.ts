@@ -6,7 +6,7 @@ import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
 import type { WrittenSequence } from './written.js';
 
-export function testSequence(needs: Judge, site: SiteKind, { title, text, expected = [] }: WrittenSequence): void {
+export function testSequence(needs: Judge, site: SiteKind, { title, text }: WrittenSequence): void {
   needs.serial(title, async (t) => {
     t.timeout(1_200_000);
     const sequence = parseSequence(text);
@@ -15,7 +15,6 @@ export function testSequence(needs: Judge, site: SiteKind, { title, text, expect
     const result = await runSequence(sequence, site, builds);
     if (result.failure !== undefined) t.log(result.failure.transcript);
     t.is(result.failure?.kind, undefined, describeFailure({ sequence, result }, site));
-    t.deepEqual(new Set(result.excused), new Set<string>(expected));
-    for (const name of expected) t.log(`expected failure: ${name}`);
+    t.deepEqual(result.excused, []);
   });
 }

@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { excuse } from './expected-failures.js';
 import { checkFootprint, type Footprint, footprintOf } from './footprint.js';
 import { checkAfterFailure, checkContinuously, checkNotRejected, checkState } from './invariants.js';
 import { LocalSite } from './local-site.js';
@@ -41,39 +40,22 @@ async function perform(world: World, { name, args, killAt }: Step, isJudged: boo
   });
 }
 
-/** Repeats a check after each expected failure. One that remains after its workaround counts as a violation. */
-async function checkWithExcuses(world: World, step: Step, check: () => Promise<void>): Promise<void> {
-  for (const seen = new Set<string>(); ; ) {
-    try {
-      return await check();
-    } catch (error) {
-      if (!(error instanceof Violation) || seen.has(error.message)) throw error;
-      seen.add(error.message);
-      await excuse(error, step, world);
-    }
-  }
-}
-
 async function runStep(world: World, step: Step, before: Footprint | undefined) {
   const operation = operations[step.name];
   world.operator.transcript.push(`\n# ${formatStep(step)}`);
   world.beginStep(operation.next(world.model, step.args), operation.duringOutage === 'may-wait');
   const isJudged = world.model.version !== 'released';
   await perform(world, step, isJudged).catch(async (error: unknown) => {
-    if (!(error instanceof Violation)) throw error;
-    if (isJudged) return excuse(error, step, world);
-    if (!(await world.leavePreviousRelease())) throw error;
+    if (!(error instanceof Violation) || isJudged || !(await world.leavePreviousRelease())) throw error;
     world.excused.push('previous-release-failed');
     return perform(world, step, false);
   });
   if (isJudged && world.hasInstructions()) await checkNotRejected(world, 'until the new kit arrives');
   world.model = world.target;
-  await checkWithExcuses(world, step, async () => {
-    await world.followInstructions();
-    await world.noticeRecovery();
-    if (world.model.version !== 'released') await checkState(world);
-  });
+  await world.followInstructions();
+  await world.noticeRecovery();
   if (world.model.version === 'released') return undefined;
+  await checkState(world);
   const after = await footprintOf(world);
   checkFootprint(before ?? after, after, operation.scope ?? [], world.repaired);
   return after;

@@ -37,6 +37,8 @@ export interface Site {
   bootHosts(): Promise<void>;
   /** Whether the member's process exists. */
   isRunning(member: string, host: number): Promise<boolean>;
+  /** Whether a restart of the member has ended its partition, which happens where a suspended process stands in for one. */
+  hasLeftPartition?(member: string): Promise<boolean>;
   /** Empties the member's data folder. */
   loseDisk(member: string, host: number): Promise<void>;
   /** Stops and disables what a former member left on a host, and moves its files away. */

@@ -45,9 +45,6 @@ export class World {
   repaired: Outage[] = [];
   /** Whether the present step has to leave the store with the data of the snapshot. */
   isRestoring = false;
-  /** Whether a restore or a recovery has discarded acknowledged writes: in the present step, and ever. */
-  hasRolledBack = false;
-  wasRolledBack = false;
   /** The keys whose writes were acknowledged. */
   written = new Set<string>();
   /** Keys that the snapshot must have, and keys that it may have: those written while it was saved. */
@@ -125,7 +122,6 @@ export class World {
     this.#mayWaitForRepair = mayWaitForRepair;
     this.repaired = [];
     this.isRestoring = false;
-    this.hasRolledBack = false;
   }
 
   async saveSnapshot(): Promise<void> {
@@ -139,8 +135,6 @@ export class World {
   /** Call it when the store has gone back to an earlier state, which has these keys. By default that is the snapshot. */
   rollBack(written = this.inSnapshot): void {
     this.isRestoring = written === this.inSnapshot;
-    this.hasRolledBack = true;
-    this.wasRolledBack = true;
     this.written = new Set(written);
   }
 
@@ -233,6 +227,7 @@ export class World {
   /** A command may have started a member on this machine again, and etcd may have rejoined without its data. */
   async noticeRecovery(): Promise<void> {
     const { outage, site } = this;
+    if (outage?.kind === 'partition' && (await site.hasLeftPartition?.(outage.member))) this.outage = undefined;
     if (outage === undefined || outage.kind === 'partition' || !(await site.isRunning(outage.member, outage.host)))
       return;
     const client = { ...(await credentialsOf(this.bystanderKit())), endpoints: [site.endpoint(outage.host)] };

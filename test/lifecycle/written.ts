@@ -1,11 +1,8 @@
 // The sequences that CI runs. generator.test.ts checks that they contain every local operation.
-import type { ExpectedFailureName } from './expected-failures.js';
 
 export interface WrittenSequence {
   readonly title: string;
   readonly text: string;
-  /** Each of these has to occur, so that a fixed one is noticed and deleted. */
-  readonly expected?: readonly ExpectedFailureName[];
 }
 
 export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', readonly WrittenSequence[]>> = {
@@ -13,13 +10,11 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
     {
       title: 'users of the portal and of single sign-on, with a member down and after a restore',
       text: `included 3 portal sso: sign-in cy root; save kill@5; grant-until ann; take-name cy invite; stop-host m2; change-group cy reader;
-        replace-device bob; leave cy; prune-user ann; restore; request ann writer; take-name ann add`,
-      expected: ['sso-state-rolled-back'],
+        replace-device bob; leave cy; prune-user ann; restore; request ann writer; take-name ann add; request-role ann`,
     },
     {
       title: 'changes of mind during a recovery',
       text: 'included 3: grant ann reader kill@2; restore recover kill@3; abandon-recovery m1 backup; expire; other-cluster same-name',
-      expected: ['recover-starts-without-applying-access', 'unfinished-recovery-ignores-options'],
     },
     {
       title: 'an upgrade, followed by membership changes',
@@ -33,7 +28,6 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       text: `etcd 3: add-user cy writer password kill@25; old-plan; stop-host m3; remove-user cy kill@6; change-role revoke;
         lose-majority m3; set-permission readwrite deploy; set-role ann reader access-apply; remove-role; lose-all;
         add-role read; add-user cy editor password`,
-      expected: ['lagging-survivor-keeps-old-access', 'restore-brings-back-removed-role'],
     },
     {
       title: 'maintenance and a CA rotation',

@@ -23,10 +23,16 @@ for (const engine of engineNames) {
     await done('user', 'remove', 'guest', '--yes');
 
     if (engine === 'etcd') {
+      // An empty host would get the version of the others.
+      process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
+      const [version] = /[\d.]+/.exec(await h1.run('etcd --version')) ?? [];
       const { stderr } = await quorate('member', 'add', 'm4', h4.address, '--yes');
-      t.regex(stderr, /m4: it has no etcd\nhint: .*--etcd FILE/);
+      t.regex(stderr, new RegExp(`can't download http://10.78.0.1/v${version}/.*\nhint: .*--etcd FILE`));
     }
-    t.regex(await done('member', 'add', 'm4', h4.address, '--yes', ...program), /m4 has joined the cluster as a voter/);
+    t.regex(
+      await done('member', 'add', 'm4', `admin@${h4.name}`, '--yes', ...program),
+      /m4 has joined the cluster as a voter/,
+    );
     await done('member', 'remove', 'm1', '--yes');
     t.notRegex((await quorate('member', 'list')).stdout, /^m1 /m);
     const plan = join(dir, 'quorate.yaml');

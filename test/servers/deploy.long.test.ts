@@ -104,8 +104,8 @@ onServers.test(
       t.regex(stderr, /^hint: .*ssh-keygen -R .*; then run the same command again/m);
     for (const server of others) await server.run(replaceMachine);
     const recovery = await quorate('recover', '--yes', '--dir', folder);
-    t.regex(recovery.stderr, /^hint: .*ssh-keygen -R .*\. If the hosts are permanently lost/m);
-    t.regex(recovery.stdout + recovery.stderr, /no member with usable data can be reached/);
+    t.regex(recovery.stderr, /^hint: .*ssh-keygen -R .*\. If the hosts have new addresses, or are permanently lost/m);
+    t.regex(recovery.stdout + recovery.stderr, /can't be used, and may have the only copy of the latest writes/);
   },
 );
 

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminIn, programOf } from './quorate.js';
@@ -60,6 +61,36 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   const { stderr } = await promisify(execFile)(
     ...booted.admin('unshare', '--mount', 'ssh-agent', 'sh', '-c', `mount -t tmpfs none /run && ${command}`),
   );
-  t.regex(stderr, /the timer has no SSH agent, and can't log in to m1/);
+  t.regex(stderr, /a timer can't log in to m1 without your SSH agent/);
   t.regex((await quorate('upkeep')).stderr, /hosts: m1: .* refuses the login/);
+});
+
+onServers.test("the hosts' upkeep revokes a role at its end date, without DIR or a portal", async (t) => {
+  t.timeout(300_000);
+  const booted = await bootServers(t, 1);
+  const [host] = booted.servers;
+  const { dir, quorate, done } = await adminIn(t, booted);
+  const plan = `version: 1
+cluster: { name: demo, engine: etcd, run: systemd, ssh: { config: ${booted.sshConfig} } }
+members: [{ name: m1, host: ${host.address} }]
+access: { users: [{ name: ann, roles: [root] }, { name: bob, roles: [root] }] }
+upkeep: { onHosts: true }
+`;
+  await writeFile(join(dir, 'quorate.yaml'), plan);
+  await done('deploy', '--yes', ...programOf('etcd'));
+  await host.run('systemctl stop quorate-upkeep.timer');
+  t.regex(
+    await done('user', 'grant', 'bob', 'root', '--until', '10s'),
+    /hosts' upkeep revokes the role within an hour/,
+  );
+  await done('user', 'grant', 'bob', 'root', '--until', '1h');
+  await done('user', 'grant', 'ann', 'root', '--until', '10s');
+  await delay(10_000);
+  t.regex((await quorate('user', 'list')).stdout, /^ann +root \(until .*, overdue\)/m);
+  await host.run('systemctl start quorate-upkeep.service');
+  t.regex(await host.run('journalctl -u quorate-upkeep'), /revoked role root from user ann: its end date has passed/);
+  const writes = async (name: string) => (await quorate('kv', 'put', '/x', '1', '--as', name)).code === 0;
+  t.deepEqual([await writes('ann'), await writes('bob')], [false, true]);
+  await done('apply');
+  t.regex((await quorate('access', 'history', '--events')).stdout, /ann +end date +role root expired/);
 });

@@ -52,8 +52,21 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('cluster:\n', 'cluster:\n  ssh: { user: root }\n'));
   t.regex(await done('cert', 'verify', copy), /0 errors/);
   await done('upkeep');
+  // As after a manual restore: the volume has another path, and --data-dir is unchanged.
+  const manifest = '/etc/kubernetes/manifests/etcd.yaml';
+  await node.run(`mv ${manifest} /run/etcd.yaml`);
+  await eventually(() => node.run('! grep -qsx etcd /proc/[0-9]*/comm'));
+  await node.run(
+    `cp -a /var/lib/etcd /var/lib/etcd-from-backup && sed 's, path: /var/lib/etcd$,&-from-backup,' /run/etcd.yaml >${manifest}`,
+  );
+  await eventually(() => node.shell('kubectl get --raw /readyz && kubectl get secrets'));
   await checkRestore(t, node, admin);
+  t.regex(await node.run('ls /var/lib/etcd-from-backup'), /^retired-/m);
 
+  t.regex(
+    (await quorate('cert', 'ca-import', `${copy}/ca.crt`, `${copy}/ca.key`)).stderr,
+    /is not the CA of the adopted/,
+  );
   await done('cert', 'ca-import', `${ca}.crt`, `${ca}.key`);
   await done('apply');
   const keys = () => node.run(`sha256sum ${pki}/etcd/*.key ${pki}/apiserver-etcd-client.key`);

@@ -153,7 +153,8 @@ async function newCaIsInstalledOnRequest(site: Site): Promise<void> {
 
 async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, host, admin }: Site): Promise<void> {
   const unit = serviceName({ engine });
-  t.regex(await refused(t, admin, 'member', 'replace', 'm1', '10.78.0.1', '--yes'), /port 22/);
+  t.regex(await refused(t, admin, 'member', 'replace', 'm1', '10.78.0.1', '--yes'), /the last voter/);
+  t.regex(await refused(t, admin, 'member', 'add', 'm2', '10.78.0.1', '--yes'), /port 22/);
 
   await host.run(`systemctl stop ${unit}; mv /var/lib/${unit} /root/data`);
   writeState(admin.dir, 'hosts', '{');

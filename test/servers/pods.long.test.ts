@@ -45,6 +45,9 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     await done('kv', 'put', 'hello', 'later');
     await done('snapshot', 'restore', snapshot, '--yes');
     t.is((await quorate('kv', 'get', 'hello')).stdout, 'hello\nworld\n');
+    await done('kv', 'put', 'hello', 'later');
+    await done('recover', '--backup', snapshot, '--yes');
+    t.is((await quorate('kv', 'get', 'hello')).stdout, 'hello\nworld\n');
     await done('deploy', '--remove', '--data', '--yes');
     const left =
       'find /etc/kubernetes /etc/quorate* /var/lib/quorate /var/lib/etcd -type f; ctr --namespace k8s.io images ls | grep -c quorate';

@@ -14,24 +14,13 @@ import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
+import { fromRunbook } from './runbook.js';
 import { bootServers, onServers, onServersWith, type Servers } from './servers.js';
 
 const execute = promisify(execFile);
 // Debian's rclone does not start with it.
 delete process.env.AWS_CA_BUNDLE;
 const onServersWithS3 = onServersWith('weed', 'rclone', 'age', 'age-keygen');
-
-/** The command of the runbook that matches, with these words replaced. */
-async function fromRunbook(start: string, values: Readonly<Record<string, string>> = {}): Promise<string[]> {
-  const runbook = await readFile(new URL('../../../docs/runbook.md', import.meta.url), 'utf8');
-  const line = runbook.split('\n').find((each) => each.startsWith(`quorate ${start}`));
-  if (line === undefined) throw new Error(`the runbook has no quorate ${start}`);
-  const replaced = Object.entries(values).reduce(
-    (text, [word, value]) => text.replace(word, value),
-    line.replace(/ +#.*/, ''),
-  );
-  return replaced.split(' ').slice(1);
-}
 
 /** Changes the value `original` in the store of a stopped member. */
 async function alterValue(engine: string, path: string): Promise<void> {

@@ -1,6 +1,8 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { findInPath } from '../../wizard/find-in-path.js';
 import { engineNames } from '../../wizard/plan/values.js';
+import { temporaryFolder } from '../certificates.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers } from './servers.js';
@@ -28,7 +30,12 @@ cluster:
   name: demo
   engine: ${engine}
   run: statefulset
-  kubernetes: { namespace: store }
+  kubernetes:
+    namespace: store
+    storage: 8192Mi
+    imagePullSecrets: [registry]
+    nodeSelector: { kubernetes.io/hostname: node1 }
+    tolerations: [{ key: dedicated, value: store, effect: NoSchedule }]
   ${engine === 'etcd' ? 'image: localhost/etcd:3.5' : ''}
 members:
 ${[0, 1, 2].map((at) => `  - { name: demo-${at}, host: demo-${at}.demo.store.svc }`).join('\n')}
@@ -49,6 +56,18 @@ async function restoreScript(dir: string): Promise<string> {
       'rm -rf /v/data && mkdir /v/data && tar',
       'busybox rm -rf /v/data && busybox mkdir /v/data && busybox tar',
     );
+}
+
+/** As with a cloud provider's credential plugin. */
+async function withSlowKubectl(folder: string, work: () => Promise<unknown>): Promise<void> {
+  await writeFile(join(folder, 'kubectl'), `#!/bin/sh\nsleep 3\nexec ${await findInPath('kubectl')} "$@"\n`, {
+    mode: 0o755,
+  });
+  const { PATH } = process.env;
+  process.env.PATH = `${folder}:${PATH}`;
+  await work().finally(() => {
+    process.env.PATH = PATH;
+  });
 }
 
 for (const engine of engineNames)
@@ -72,7 +91,7 @@ for (const engine of engineNames)
     const follow = async (output: string): Promise<void> => {
       const [line] = /kubectl apply -f [^;\n]*/.exec(output) ?? [];
       t.truthy(line, output);
-      await shell(`${line}`.replace('apply', 'apply --validate=strict').replace(' DIR/', ` ${dir}/`));
+      await shell(`${line}`.replace('apply', 'apply --validate=strict'));
     };
     const ready = () =>
       shell('kubectl -n store rollout status statefulset/demo --timeout=240s').catch(async (error) => {
@@ -98,6 +117,16 @@ for (const engine of engineNames)
     t.not((await quorate('doctor', join(dir, 'kubernetes/statefulset.yaml'))).code, 1);
     await done('snapshot', 'save', join(dir, 'backup.db'));
 
+    await withSlowKubectl(await temporaryFolder(t), () => done('status'));
+
+    const other = await adminIn(t, servers);
+    await writeFile(join(other.dir, 'quorate.yaml'), planOf(engine));
+    t.regex((await other.quorate('apply')).stderr, /error: the Secret store\/demo has a CA that /);
+    t.false((await readdir(other.dir)).includes('pki'));
+    const fresh = await adminIn(t, servers);
+    t.regex((await fresh.quorate('init', '--yes', '--answers', join(dir, 'quorate.yaml'))).stderr, /has a CA that /);
+    await cp(dir, other.dir, { recursive: true });
+
     const pods = () => shell(`kubectl -n store get pods -o jsonpath='{..metadata.uid} {..restartCount}'`);
     const before = await pods();
     const renewed = await done('cert', 'renew', '--all');
@@ -112,6 +141,15 @@ for (const engine of engineNames)
       `curl -sf --noproxy '*' ${files} --resolve demo.store.svc:2379:${address} https://demo.store.svc:2379/version`;
     await eventually(() => shell(`if ${version(kit)}; then exit 1; fi`));
     await shell(version(kit.replaceAll('/kit/', '/users/app/').replaceAll('leaver', 'app')));
+    t.regex((await other.quorate('apply')).stderr, /is older than the Secret store\/demo: it rejects /);
+
+    const plan = join(dir, 'quorate.yaml');
+    await writeFile(plan, (await readFile(plan, 'utf8')).replace('8192Mi', '7Gi'));
+    const resized = await done('apply');
+    await shell(/kubectl -n store delete [^;]*/.exec(resized)?.[0] ?? 'false');
+    await follow(resized);
+    await ready();
+    t.notRegex(await done('apply'), /Kubernetes rejects/);
     t.is(await pods(), before);
 
     for (const words of [
@@ -131,6 +169,14 @@ for (const engine of engineNames)
     }
     t.is(JSON.parse((await quorate('cert', 'rotate-ca', '--status', '--json')).stdout).stage, 'none');
 
+    const volume = await shell(`kubectl -n store get pvc data-demo-1 -o jsonpath='{.spec.volumeName}'`);
+    await node.run(`mv /var/lib/${volume}/data /var/lib/${volume}/lost`);
+    await shell('kubectl -n store delete pod demo-1');
+    await eventually(async () => {
+      const { stdout, stderr } = await quorate('status');
+      if (!/(Error|CrashLoopBackOff).*quorate member replace demo-1/s.test(stdout + stderr))
+        throw new Error(stdout + stderr);
+    });
     const replaced = await quorate('member', 'replace', 'demo-1', '--yes');
     t.is(replaced.code, 2, replaced.stderr);
     await follow(replaced.stdout);

@@ -1,45 +1,168 @@
+import { execFile } from 'node:child_process';
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { quoteShell } from '#templates';
-import { temporaryFolder } from '../certificates.js';
-import { judge } from '../judges.js';
+import { promisify } from 'node:util';
 import { main } from '../wizard/cli/commands/quorate.js';
-import { answer, openPane, select } from '../wizard/cli/commands/tmux.js';
-import { bootServers, onServers } from './servers.js';
+import { choose } from '../wizard/cli/commands/tmux.js';
+import { bootServers, onServersWith } from './servers.js';
+import { acceptHost, typePassphrases, wizardJourney } from './wizard-journey.js';
+import { giveKey, installQuorate, keyPassphrase, openShell, serveOnNetwork, slowMs } from './workstation.js';
 
-const tmux = judge('tmux');
+const atTerminal = onServersWith('tmux', 'python3');
 
-(tmux.present ? onServers : tmux).test(
-  "the wizard's answers alone bring a cluster to three empty servers",
+atTerminal.test('the wizard downloads etcd, and leads to a put by an invited colleague', (t) =>
+  wizardJourney(t, 'etcd'),
+);
+
+atTerminal.test('a single server without sshd gets a service through sudo', async (t) => {
+  t.timeout(600_000);
+  const booted = await bootServers(t, 1);
+  const [server] = booted.servers;
+  await installQuorate(booted, server);
+  const command = await server.run('readlink -e /usr/local/bin/quorate');
+  const shell = openShell(t, booted, server);
+  await shell.run('true');
+  await server.run(
+    `echo admin:secret | chpasswd && echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin && systemctl stop ssh && rm /usr/bin/ssh`,
+  );
+  await shell.start('quorate');
+  await choose(shell, 'Where will', 'on this machine, as a service');
+  await choose(shell, 'Engine', 'included');
+  await shell.reply(/Password for sudo on this machine[^✔]*/, 'wrong');
+  await shell.reply(/rejected that password\s+\? Password[^✔]*/, 'secret');
+  await choose(shell, 'What will use it', 'Patroni', slowMs);
+  t.regex(await choose(shell, 'How long', 'five years'), /can't type the sudo\s+password/);
+  await choose(shell, 'Install it now', 'Install');
+  const screen = await shell.ends();
+  const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) => new RegExp(` ${name}: (\\S+)`).exec(screen)?.[1]);
+  // The gateway certificate is valid for three years at most.
+  const [, day] =
+    /notAfter=(\S+)/.exec(await shell.run(`openssl x509 -in ${cert} -noout -enddate -dateopt iso_8601`)) ?? [];
+  t.true(screen.includes(`The first expires on ${day}.`), screen);
+  const password = /PASSWORD is in (\S+)/.exec(screen)?.[1];
+  const signIn = `printf '{"name":"patroni","password":"%s"}' $(cat ${password}) | curl -s --cacert ${ca} --cert ${cert} --key ${key} -d @- https://${server.address}:2379/v3/auth/authenticate`;
+  t.regex(await shell.run(signIn), /"token":/);
+  await shell.run('systemctl is-enabled quorate-store');
+
+  // After the suggested step, the menu schedules renewal.
+  await shell.run(`echo secret | sudo -S sed -i 's/) ALL/) NOPASSWD: ALL/' /etc/sudoers.d/admin`);
+  await shell.start('quorate');
+  await choose(shell, 'What do you want', 'schedule renewal');
+  await shell.shows(/renewal is automatic/, slowMs);
+  await choose(shell, 'What do you want', 'quit');
+  await shell.ends();
+  t.regex(await shell.run('quorate cert renew --all --yes'), /uploaded certificates to m1/);
+  t.regex(await shell.run('quorate doctor'), /no problems found/);
+  t.regex(await shell.run('systemctl --user stop quorate-upkeep-demo.timer && quorate doctor'), /timer is not active/);
+  await shell.run('quorate deploy --remove --data --yes');
+  t.true((await shell.run('readlink -e /usr/local/bin/quorate')).includes(command));
+});
+
+atTerminal.test(
+  'after a mistyped host, a refused login, a missing sudo and a failed download, one answer is corrected',
   async (t) => {
-    t.timeout(180_000);
-    const { servers, admin } = await bootServers(t, 3);
-    const dir = join(await temporaryFolder(t), 'quorate');
-    const from = performance.now();
-    const pane = openPane(t, admin(process.execPath, main, '--dir', dir).flat().map(quoteShell).join(' '));
-    const accept = async (...questions: readonly RegExp[]): Promise<void> => {
-      for (const question of questions) {
-        await pane.shows(question);
-        pane.press('Enter');
-      }
-    };
-    await select(pane, 'on servers with systemd');
-    await accept(/Cluster name/, /❯ .*included store/, /How many members/);
-    for (const [at, { address }] of servers.entries()) {
-      await pane.shows(new RegExp(`Member ${at + 1} of 3`));
-      answer(pane, `m${at + 1} ${address}`);
-    }
-    await accept(
-      /First user/,
-      /Permissions of app/,
-      /Key prefix/,
-      /Passphrase/,
-      /Passphrase[\s\S]*\n\? /,
-      /over SSH now/,
-      /Run these steps over SSH, as root\?/,
+    t.timeout(600_000);
+    const booted = await bootServers(t, 2);
+    const [server, laptop] = booted.servers;
+    await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [server], '')]);
+    await server.run(
+      `mv /usr/bin/sudo /root/ && echo 'PasswordAuthentication no' >>/etc/ssh/sshd_config && systemctl reload ssh`,
     );
-    const screen = await pane.shows(/ended with/);
-    const seconds = (performance.now() - from) / 1000;
-    t.log(`${seconds.toFixed(1)} s`);
-    t.regex(screen, /demo is healthy: m1, m2, m3\n[\s\S]*as are unauthorized requests by \S+\n[\s\S]*ended with 0/);
+    await copyFile('/usr/bin/etcd', join(laptop.disk, 'srv/etcd'));
+    const shell = openShell(t, booted, laptop);
+    const after = async (failure: RegExp, label: string): Promise<void> => {
+      await shell.shows(failure, slowMs);
+      await choose(shell, 'How do you want', label);
+    };
+    await shell.start('QUORATE_ETCD_MIRROR=http://10.78.0.1 quorate init h9 --engine etcd --for kubernetes');
+    await after(/error: h9: Could not resolve/, 'Change the servers');
+    await shell.reply(/after ssh: h9/, 'ubuntu@h1');
+    await acceptHost(shell, 'h1', false);
+    await after(/ubuntu@h1 refuses the login/, 'Change the servers');
+    await shell.reply(/after ssh: ubuntu@h1/, 'admin@h1');
+    await shell.shows(/can't become root.*sudo.*not found/s);
+    await server.run('mv /root/sudo /usr/bin/');
+    await after(/hint: install sudo/, 'Try again');
+    await after(/can't download\s+http:/, 'Use a file or another version of etcd');
+    await shell.reply(/\(automatic\)/, '/srv/etcd');
+    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Renewal +automatic/);
+    await shell.shows(/created \/home/);
+    shell.press('C-c');
+    t.regex(await shell.ends(130), /your answers are saved/);
+
+    const screen = await shell.run('quorate init admin@h1 --etcd /srv/etcd --yes');
+    t.regex(screen, /renewal is automatic.*Connect Kubernetes.*https:\/\/10\.78\.0\.11:2379/s);
+    await laptop.stop();
+    await laptop.boot();
+    t.is(
+      await laptop.run(
+        'for _ in $(seq 20); do systemctl is-active -q user@$(id -u admin) || sleep 1; done; runuser -u admin -- env XDG_RUNTIME_DIR=/run/user/$(id -u admin) systemctl --user is-active quorate-upkeep-demo.timer',
+      ),
+      'active\n',
+    );
   },
 );
+
+atTerminal.test('a server behind NAT gets its private address, and is managed through SSH', async (t) => {
+  t.timeout(600_000);
+  const booted = await bootServers(t, 2);
+  const [server, laptop] = booted.servers;
+  await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [server], keyPassphrase)]);
+  // The laptop reaches only port 22, at another address.
+  const relay = `net.createServer((s) => stream.pipeline(s, net.connect(22, '${server.address}'), s, () => {})).listen(22, () => console.log('open'))`;
+  await serveOnNetwork(t, booted, process.execPath, '-e', relay);
+  await laptop.run(`ip route add unreachable ${server.address}`);
+  const shell = openShell(t, booted, laptop);
+  await shell.start('quorate init admin@10.78.0.1 --engine included --for app');
+  await acceptHost(shell, '10.78.0.1');
+  t.regex(await choose(shell, 'Which addresses', 'the private ones'), /private address 10\.78\.0\.11/);
+  await choose(shell, 'How long', 'five years', slowMs);
+  await choose(shell, 'Install it now', 'Only write the files');
+  await shell.ends();
+
+  await shell.start('quorate');
+  t.regex(await choose(shell, 'What do you want', 'install the cluster'), /not installed yet/);
+  await typePassphrases(shell, 1);
+  await shell.reply(/as root\? \(Y\/n\)/, '');
+  t.regex(
+    await choose(shell, 'What do you want', 'quit', slowMs),
+    /quorate kv put.*can't reach the endpoints.*demo is healthy/s,
+  );
+  await shell.ends();
+  await shell.start('quorate kv put /app/hello world');
+  await typePassphrases(shell, 1);
+  await shell.ends();
+
+  await server.run(`echo 'DisableForwarding yes' >>/etc/ssh/sshd_config && systemctl reload ssh`);
+  await shell.start('quorate status');
+  await typePassphrases(shell, 1);
+  t.regex(await shell.ends(1), /m1 is running, but .* port 2379 .*sshd\s+refuses\s+port\s+forwarding/s);
+});
+
+onServersWith('dpkg-deb').test('root installs a service from the Debian package, without a terminal', async (t) => {
+  t.timeout(600_000);
+  const {
+    servers: [server],
+    admin,
+  } = await bootServers(t, 1);
+  await promisify(execFile)(...admin(process.execPath, main, 'program', join(server.disk, 'srv/quorate.deb')));
+  await copyFile('/usr/bin/etcd', join(server.disk, 'srv/etcd'));
+  await server.run('dpkg-deb --fsys-tarfile /srv/quorate.deb | tar -xC / && rm /usr/bin/ssh /usr/bin/sudo');
+  t.regex(await server.run('quorate init localhost --etcd /srv/etcd --name solo --yes 2>&1'), /renewal is automatic/);
+  t.is(
+    await server.run('systemctl is-active etcd quorate-upkeep-solo.timer; command -v quorate'),
+    'active\nactive\n/usr/bin/quorate\n',
+  );
+  await copyFile('/usr/bin/etcdctl', join(server.disk, 'srv/etcdctl'));
+  t.is(await server.run('. quorate/users/app/app.env && /srv/etcdctl put /app/x 1'), 'OK\n');
+  await server.run('quorate invite ann --role app-writer');
+  t.notRegex(await server.run('quorate doctor || true'), /revo|^error/m);
+  await server.run('quorate deploy --yes && systemctl stop quorate-portal && quorate deploy --yes');
+  t.like(JSON.parse(await server.run('quorate status --json')), {
+    portal: { running: true },
+    renewal: { scheduled: true },
+  });
+  await t.throwsAsync(server.run('quorate init localhost --engine etcd --dir second --yes'), {
+    message: /it has member m1 of cluster solo/,
+  });
+});

@@ -88,7 +88,13 @@ export const certificateOperations = {
       clients.endKitsOfOldCa();
       if (model.rotation !== 'begun-with-new-keys') return;
       unrecordedCertificates.clear();
-      const kept = [...(await operator.privateKeys())].filter(([key]) => keysBeforeRotation.has(key));
+      // A revoked kit stays as it is. Its key is replaced if the user gets a certificate again.
+      const revoked = Object.keys(model.users)
+        .filter((user) => !clients.current.has(user))
+        .map((user) => `users/${user}/${user}.key`);
+      const kept = [...(await operator.privateKeys())].filter(
+        ([key, path]) => keysBeforeRotation.has(key) && !revoked.includes(path),
+      );
       if (kept.length > 0)
         throw new Violation('revocation', `--new-keys kept ${kept.map(([, path]) => path).join(', ')}`);
     },

@@ -11,14 +11,26 @@ import { freeNames } from './users.js';
 const withDevices = (model: Model): string[] =>
   usersWhere(model, (user) => user.invited && !user.revoked && user.owner !== 'sso');
 
-/** Asks for a role as the portal's page does, and unpacks the kit once the administrator has approved it. */
-async function requestAccess(world: World, name: string, role: string): Promise<void> {
-  const { operator, site, clients } = world;
+async function offerRoles({ operator, site }: World): Promise<void> {
   await operator.editPlan((plan) => {
     plan.portal = { ...plan.portal, requests: { roles: portalRoles } };
   });
   await operator.complete(['apply', '--yes']);
   await operator.complete(site.deployArgs);
+}
+
+/** Saves a snapshot while a user has a role that is about to end, and lets upkeep revoke it. */
+async function outlast(world: World, until: string): Promise<void> {
+  await world.saveSnapshot();
+  await delay(Date.parse(until) - Date.now());
+  // Other tasks of upkeep may fail during an outage.
+  await (world.outage === undefined ? world.operator.complete(['upkeep']) : world.operator.run(['upkeep']));
+}
+
+/** Asks for a role as the portal's page does, and unpacks the kit once the administrator has approved it. */
+async function requestAccess(world: World, name: string, role: string): Promise<void> {
+  const { operator, site, clients } = world;
+  await offerRoles(world);
   const { link } = JSON.parse((await operator.complete(['portal', 'admin', '--json'])).stdout);
   const folder = clients.newFolder(name);
   const post = `curl -sSk --fail-with-body --data-urlencode key@public ${new URL(link).origin}`;
@@ -84,10 +96,7 @@ export const grantOperations = {
         '--yes',
         '--json',
       ]);
-      await world.saveSnapshot();
-      await delay(Date.parse(JSON.parse(stdout).until) - Date.now());
-      // Other tasks of upkeep may fail during an outage.
-      await (world.outage === undefined ? world.operator.complete(['upkeep']) : world.operator.run(['upkeep']));
+      await outlast(world, JSON.parse(stdout).until);
     },
   },
 
@@ -139,6 +148,41 @@ export const grantOperations = {
       when(model.version === 'current' && withDevices(model).length > 0, combine(freeNames(model), portalRoles)),
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role, invited: true, owner: 'request' }),
     run: (world, [name = '', role = '']) => requestAccess(world, name, role),
+  },
+
+  /** A user asks with their kit to be root, and is so for some seconds. */
+  'request-role': {
+    weight: 3,
+    duringOutage: 'may-wait',
+    scope: ['version', 'settings'],
+    choices: (model) =>
+      when(
+        model.version === 'current',
+        combine(usersWhere(model, (user) => user.invited && !user.revoked && user.role !== 'root')),
+      ),
+    next: (model) => ({ ...model, copy: 'old' }),
+    async run(world, [name = '']) {
+      const { operator, clients, portal } = world;
+      await offerRoles(world);
+      // A kit of an earlier release may have an outdated address of the portal.
+      await portal.renewKit(name, 'quorate');
+      const request = [
+        'user',
+        'request',
+        clients.current.get(name)?.folder ?? '',
+        '--role',
+        'root',
+        '--reason',
+        'on call',
+      ];
+      await portal.use(name, 'request a role', () => operator.run(request));
+      const { stdout } = await operator.complete(['user', 'approve', name, '--until', '8s', '--yes', '--json']);
+      const [held = ''] = await world.askAsRoot('honesty', ['user', 'get', name, '--write-out=json']);
+      const { until } = JSON.parse(stdout);
+      if (!JSON.parse(held).roles.includes('root') && Date.now() < Date.parse(until))
+        throw new Violation('honesty', `${name} did not get the approved role`);
+      await outlast(world, until);
+    },
   },
 
   /** A user joins on another device, and the earlier ones are revoked. */

@@ -58,7 +58,7 @@ export const lostDirOperations = {
     },
   },
 
-  /** A colleague pulls DIR and removes a user. The first administrator then tries to make that user root. */
+  /** A colleague pulls DIR and removes a user. The first administrator then tries to make that user root, and upkeep pulls. */
   'second-admin': {
     weight: 3,
     duringOutage: 'may-wait',
@@ -76,7 +76,7 @@ export const lostDirOperations = {
       await operator.complete(['user', 'remove', name, '--yes', '--dir', dir]);
       clients.remove(name);
       await operator.expectRefusal(['user', 'grant', name, 'root', '--yes']);
-      await operator.complete(['pull', '--identity', keyFile(world, 'ops'), '--yes']);
+      await operator.complete(['upkeep', '--identity', keyFile(world, 'ops')]);
       await world.portal.restart();
     },
   },

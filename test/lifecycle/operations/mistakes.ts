@@ -68,13 +68,18 @@ export const mistakes = {
     isEvent: true,
     choices: (model) => when(hasCommands(model) && model.copy === 'old'),
     next: unchanged,
-    async run({ operator, copyOfDir }) {
+    async run({ operator, copyOfDir, model }) {
       const file = join(operator.dir, 'quorate.yaml');
       const [current, older] = [await readFile(file), await readFile(join(copyOfDir, 'quorate.yaml'), 'utf8')];
       await operator.editPlan((plan) => {
         plan.access = parse(older).access;
       });
-      for (const verb of ['grant', 'revoke']) await operator.complete(['user', verb, bystander, 'reader', '--yes']);
+      const takesName = parse(older).access.users.some(
+        ({ name }: { name: string }) => model.users[name]?.owner !== undefined,
+      );
+      if (takesName) await operator.expectRefusal(['user', 'grant', bystander, 'reader', '--yes']);
+      else
+        for (const verb of ['grant', 'revoke']) await operator.complete(['user', verb, bystander, 'reader', '--yes']);
       await writeFile(file, current);
       await operator.complete(['apply', '--yes']);
     },

@@ -54,10 +54,25 @@ async function restore(world: World, start = world.site.deployArgs): Promise<voi
   await world.forgetOutage();
 }
 
-const afterAbandonedRecovery: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
-  resume: recover,
+/** Lets the command replace the data, also of members on this machine. */
+async function restoreInOneCommand(world: World): Promise<void> {
+  if (world.site.kind === 'local') await world.forgetOutage();
+  await world.operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
+  world.rollBack();
+  await world.forgetOutage();
+}
+
+/** Adds the missing members one by one. */
+async function replaceEach({ operator, model, releaseArgs }: World, survivor: string): Promise<void> {
+  for (const name of Object.keys(model.members))
+    if (name !== survivor) await operator.complete(['member', 'replace', name, '--yes', ...releaseArgs]);
+}
+
+const afterAbandonedRecovery: Readonly<Record<string, (world: World, survivor: string) => Promise<unknown>>> = {
+  resume: (world) => recover(world),
   backup: recoverFromBackup,
-  restore,
+  restore: (world) => restore(world),
+  replace: replaceEach,
 };
 
 export const recoveryOperations = {
@@ -66,9 +81,12 @@ export const recoveryOperations = {
     duringOutage: 'may-wait',
     scope,
     hasDowntime: true,
-    choices: ({ version }) => [[], [], ...when(version === 'current', [['recover']])],
+    choices: ({ version }) => [[], [], ...when(version === 'current', [['recover'], ['at-once']])],
     next: unchanged,
-    run: (world, [start]) => restore(world, start === undefined ? undefined : [start, '--yes']),
+    run: (world, [start]) =>
+      start === 'at-once'
+        ? restoreInOneCommand(world)
+        : restore(world, start === undefined ? undefined : [start, '--yes']),
   },
 
   /** All members but the named ones lose their disks. */
@@ -99,7 +117,7 @@ export const recoveryOperations = {
         killAfter: 'created a new cluster',
       });
       if (code !== null) throw new Error(`the recovery was not interrupted: ${stderr}`);
-      await afterAbandonedRecovery[decision]?.(world);
+      await afterAbandonedRecovery[decision]?.(world, survivor);
     },
   },
 

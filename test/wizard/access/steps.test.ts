@@ -1,18 +1,14 @@
 import test from 'ava';
 import fc from 'fast-check';
+import { desiredAccess as decide } from '../../../wizard/access/desired/desired.js';
+import { declarationOnly } from '../../../wizard/access/desired/facts.js';
 import {
   arePermissionsEqual,
   coversPermissions,
   type Permission,
   unionPermissions,
 } from '../../../wizard/access/rights.js';
-import {
-  type AccessPhase,
-  type AccessStep,
-  desiredAccess,
-  flattenPhases,
-  planAccessPhases,
-} from '../../../wizard/access/steps.js';
+import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from '../../../wizard/access/steps.js';
 import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 
 const keys = ['a', 'b', 'c', 'd'];
@@ -88,6 +84,16 @@ function inSomeOrder(phases: readonly AccessPhase[], choose: (below: number) => 
 }
 
 const names = ['ann', 'bob', 'cy', 'root'];
+
+function desiredAccess(store: UsersAndRoles, { roles, users }: UsersAndRoles, prune: boolean): UsersAndRoles {
+  const plan = {
+    roles,
+    users: new Map([...users].map(([name, held]) => [name, { roles: held }])),
+    everDeclared: undefined,
+  };
+  const facts = { ...declarationOnly({ roles: [], users: [] }), plan, store, records: undefined, now: new Date() };
+  return decide(facts, { level: prune ? 'prune' : 'exact' }).target;
+}
 
 test('whatever is declared is reached, and nobody ever may do what they may do neither before nor after', (t) => {
   fc.assert(

@@ -5,8 +5,12 @@ import { statSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
+import { requireRemovablePod } from '../../../wizard/plan/kubernetes-checks.js';
+import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { engineNames } from '../../../wizard/plan/values.js';
+import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
+import { podFaults, volumeWarnings } from '../../../wizard/runtime/statefulset/findings.js';
 import { temporaryFolder } from '../../certificates.js';
 import { runHere } from '../cli/commands/quorate.js';
 
@@ -61,3 +65,54 @@ for (const [cluster, members, expected] of [
     t.is(code, 1);
     t.regex(stderr, expected);
   });
+
+const planWith = (kubernetes: string, members = pods) =>
+  parsePlanText(
+    `version: 1\ncluster: { name: demo, run: statefulset, kubernetes: { namespace: store, ${kubernetes} } }\nmembers: [${members}]\n`,
+    'quorate.yaml',
+  ).plan;
+const afterReplacement = pods.replace('name: demo-1,', 'name: demo-1, joins: true,');
+
+function statefulSetOf(kubernetes: string) {
+  const [file] = runtimeFor(planWith(kubernetes)).layout.clusterFiles?.() ?? [];
+  return parseAllDocuments(String(file?.content))
+    .map((each) => each.toJS())
+    .find(({ kind }) => kind === 'StatefulSet');
+}
+
+test('pods get the pull secrets and the scheduling settings of the plan', (t) => {
+  const set = statefulSetOf(
+    'imagePullSecrets: [corp], nodeSelector: { disk: ssd }, tolerations: [{ operator: Exists }], priorityClassName: high',
+  );
+  t.like(set.spec.template.spec, {
+    imagePullSecrets: [{ name: 'corp' }],
+    nodeSelector: { disk: 'ssd' },
+    tolerations: [{ operator: 'Exists' }],
+    priorityClassName: 'high',
+  });
+  t.throws(() => planWith('tolerations: [{ effect: Never }]'));
+});
+
+test('a changed volume claim, and joining pods without volumes, get a warning', (t) => {
+  const installed = [statefulSetOf('')];
+  t.deepEqual(volumeWarnings(planWith('storage: 8192Mi', afterReplacement), installed), []);
+  t.regex(volumeWarnings(planWith('storage: 8G'), installed).join(), /change of storage .*--cascade=orphan/);
+  t.regex(volumeWarnings(planWith('storageClass: ssd'), installed).join(), /change of storageClass /);
+  t.deepEqual(volumeWarnings(planWith(''), []), []);
+  t.regex(volumeWarnings(planWith('', afterReplacement), []).join(), /remove joins: true/);
+});
+
+test('the remedy for crashing pods depends on how many are left', (t) => {
+  const plan = planWith('', afterReplacement);
+  const status = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
+  const next = (count: number): string =>
+    podFaults(plan, plan.members.slice(0, count), [{ metadata: { name: 'demo-0' }, status }], '')[0]?.next ?? '';
+  t.regex(next(1), /quorate member replace demo-0$/);
+  t.regex(next(2), /quorate snapshot restore FILE$/);
+  t.regex(next(3), /remove joins: true/);
+});
+
+test('only the last pod can be removed', (t) => {
+  t.throws(() => requireRemovablePod(planWith(''), 'demo-1'), { message: /only remove its last pod, demo-2/ });
+  t.notThrows(() => requireRemovablePod(planWith(''), 'demo-2'));
+});

@@ -72,6 +72,7 @@ test('cert show finds a certificate by its serial in any spelling and by its nam
     t.is(certificates[0].fingerprint, fingerprint256.replaceAll(':', '').toLowerCase());
   }
   t.is((await cert('show', 'ci', '--pem')).stdout, readFileSync(join(dir, 'issued/client/ci.crt'), 'utf8'));
+  t.regex((await cert('show', join(dir, 'issued/client/ci.crt'))).stdout, /^ {2}issuer +[^"]+ CA$/m);
   const { stdout, stderr } = await cert('show', 'ops');
   t.is(stdout.match(/^serial +[0-9a-f]{32}$/gm)?.length, 2);
   t.regex(stdout, new RegExp(`^issued +\\S+ by ${execFileSync('id', ['-un'], { encoding: 'utf8' }).trim()}$`, 'm'));

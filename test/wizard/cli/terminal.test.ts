@@ -20,3 +20,23 @@ test('a table omits its optional columns only on a terminal that is too narrow',
   t.is(printed({ isTTY: true, columns: 22 }), whole);
   t.is(printed({ isTTY: false, columns: 21 }), whole);
 });
+
+test('a terminal gets the result, the warnings and three next steps; a script gets every line', (t) => {
+  const output = (isTTY: boolean, verbose = false): string => {
+    const stdout = Object.assign(new PassThrough(), { isTTY, columns: 80 });
+    const options = { stdout, stderr: stdout, stdin: process.stdin, colors: false, plain: false };
+    const terminal = Object.assign(new Terminal(options as unknown as ConstructorParameters<typeof Terminal>[0]), {
+      verbose,
+    });
+    terminal.done('done');
+    terminal.detail('detail');
+    terminal.next('a', 'quorate up');
+    for (const step of ['b', 'c', 'd']) terminal.next(step);
+    terminal.warn('late');
+    terminal.showNextSteps();
+    return String(stdout.read());
+  };
+  t.is(output(true), '✔ done\nwarning: late\n\nNext\n  - a:\n      quorate up\n  - b\n  - c\n');
+  t.regex(output(true, true), /detail.*- d\n$/s);
+  t.is(output(false), 'done\ndetail\na: quorate up\nb\nc\nd\nwarning: late\n');
+});

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import test from 'ava';
-import { wrapAdvice, wrapCommand, wrapText } from '../../../wizard/cli/wrap.js';
+import { layOutMessage, shortenTimes } from '../../../wizard/cli/layout.js';
+import { wrapCommand, wrapText } from '../../../wizard/cli/wrap.js';
 
 test('long lines break at spaces, and paint takes no room', (t) => {
   t.is(wrapText('one two three\nfour', 8), 'one two\nthree\nfour');
@@ -9,17 +10,23 @@ test('long lines break at spaces, and paint takes no room', (t) => {
   t.is(wrapText('a incomprehensible b', 8), 'a\nincomprehensible\nb');
 });
 
-test('a command that is advised is not broken', (t) => {
+const page = { columns: 20, paint: (_: unknown, text: string) => text };
+
+test('a command at the end of a message is set apart, and not broken', (t) => {
   t.is(
-    wrapAdvice('hint: first stop the members: quorate down; mv /srv/a /srv/b', 20),
-    'hint: first stop the\nmembers:\nquorate down; mv /srv/a /srv/b',
+    layOutMessage('hint: first stop the members: quorate down; mv /srv/a /srv/b', page),
+    'hint: first stop the\nmembers:\n  quorate down; mv /srv/a /srv/b',
   );
-  t.is(wrapAdvice('hint: quorate up --detach', 80), 'hint: quorate up --detach');
-  t.is(
-    wrapAdvice('\u001b[36mhint:\u001b[39m quorate up --dir /srv/a', 20),
-    '\u001b[36mhint:\u001b[39m\nquorate up --dir /srv/a',
-  );
-  t.is(wrapAdvice('hint: quorate init asks again', 20), 'hint: quorate init\nasks again');
+  t.is(layOutMessage('to do: quorate cert renew', page), 'to do:\n  quorate cert renew');
+  for (const line of ['hint: quorate up --detach', '\u001b[36mhint:\u001b[39m quorate up --dir /srv/a'])
+    t.is(layOutMessage(line, page), line);
+  t.is(layOutMessage('hint: quorate init asks again', page), 'hint: quorate init\nasks again');
+});
+
+test('times are shown to the minute, except where they are copied', (t) => {
+  t.is(shortenTimes('until 2030-01-02T03:04:05.678Z.'), 'until 2030-01-02 03:04 UTC.');
+  for (const text of ['--until 2030-01-02T03:04:05Z', 'backups/2030-01-02T03:04:05Z', '2030-01-02T03:04:05Z.db'])
+    t.is(shortenTimes(text), text);
 });
 
 test('a command on several lines is the same one to a shell', (t) => {

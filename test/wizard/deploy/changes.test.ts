@@ -7,7 +7,12 @@ import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 
+const upkeepSettings = (recipients: readonly string[], keep = 14) => ({
+  '/etc/quorate/upkeep.json': JSON.stringify({ backups: { keep, recipients } }, undefined, 2),
+});
+
 const onHost: Readonly<Record<string, string>> = {
+  ...upkeepSettings(['age1ann', 'age1bob']),
   '/etc/quorate/ca.crt': 'ca',
   '/etc/quorate/server.crt': 'server',
   '/etc/quorate/member.env': 'ETCD_NAME=m1\nETCD_INITIAL_CLUSTER=m1=a\n',
@@ -17,7 +22,7 @@ const onHost: Readonly<Record<string, string>> = {
 function changes(inDir: Record<string, string>, engine: 'included' | 'etcd' = 'included', isMoved = false): string[] {
   const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine, run: 'systemd' }, members: [member] };
   return fileChanges({
-    layout: runtimeFor(plan).hostLayout(),
+    layout: runtimeFor(plan).layout.hostLayout(),
     engine: engineFor(plan),
     member,
     wanted: new Map(Object.entries({ ...onHost, ...inDir }).map(([path, text]) => [path, Buffer.from(text)])),
@@ -33,6 +38,13 @@ test('a renewed certificate needs no restart, unless it is for a new address', (
   const renewed = { '/etc/quorate/server.crt': 'new' };
   t.deepEqual(changes(renewed), ['certificates live']);
   t.deepEqual(changes(renewed, 'included', true), ['settings turn']);
+});
+
+test('changed recipients of backups are uploaded with certificates, and other upkeep settings are not', (t) => {
+  t.deepEqual(changes(upkeepSettings(['age1ann'])), ['certificates live']);
+  t.deepEqual(changes(upkeepSettings(['age1ann', 'age1eve'], 3)), ['certificates live']);
+  t.deepEqual(changes(upkeepSettings(['age1bob', 'age1ann'], 3)), ['settings live']);
+  t.deepEqual(changes(upkeepSettings([])), ['settings live']);
 });
 
 test('a new CA bundle restarts etcd, and not the included store', (t) => {

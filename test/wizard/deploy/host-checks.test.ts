@@ -29,6 +29,7 @@ interface Setup {
   readonly member?: Partial<Member>;
   readonly libraries?: readonly string[];
   readonly isAdopted?: boolean;
+  readonly restored?: { readonly storageVersion: string };
 }
 
 /** @param lines what the host reports besides `plainServer` @returns the findings with their hints */
@@ -44,8 +45,18 @@ function check(lines: string, setup: Setup = {}): string {
     archive: () => Promise.reject(new Error('preflight does not read the archive')),
   };
   const [facts, probe] = [parseHostFacts(lines + plainServer), parseHostProbe(lines + plainServer, asked)];
-  const layout = runtimeFor(plan).hostLayout();
-  return checkHost({ plan, layout, member: own, facts, probe, release, isAdopted, versions: [] })
+  const layout = runtimeFor(plan).layout.hostLayout();
+  return checkHost({
+    plan,
+    layout,
+    member: own,
+    facts,
+    probe,
+    release,
+    isAdopted,
+    versions: [],
+    restored: setup.restored,
+  })
     .map(({ what, hint }) => (hint === undefined ? what : `${what}; ${hint}`))
     .join('\n');
 }
@@ -119,6 +130,20 @@ test(upgrade, '3.4.23', '3.6.0', /can't be upgraded .*; first upgrade all member
 test(upgrade, '3.6.0', '3.5.32', /can't be downgraded from etcd 3\.6\.0 to 3\.5\.32/);
 test(upgrade, '3.5.31', '3.6.0', /needs 3\.5\.32 or later/);
 test(upgrade, '3.5.32', '3.6.0', /^$/);
+
+const restore = test.macro<[string, string, RegExp]>({
+  exec(t, storageVersion, version, expected) {
+    const lines = `data member\n${installed}program /opt/etcd/old/bin/etcd\nversion 3.7.1\n`;
+    t.regex(check(lines, { engine: 'etcd', version, restored: { storageVersion } }), expected);
+  },
+  title: (_, stored, next) => `preflight compares etcd ${next} with a snapshot of "${stored}", not with discarded data`,
+});
+
+test(restore, '3.6.0', '3.6.14', /^$/);
+test(restore, '3.6.0', '3.4.23', /^$/);
+test(restore, '', '3.7.1', /^$/);
+test(restore, '3.7.0', '3.6.14', /^the snapshot is from etcd 3\.7, .*from before the upgrade/);
+test(restore, '3.8.0', '3.7.1', /^the snapshot is from etcd 3\.8, /);
 
 const takeOver: Setup = { engine: 'etcd', version: '3.6.0', isAdopted: true };
 test(

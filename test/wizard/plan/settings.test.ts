@@ -13,7 +13,7 @@ const parse = (cluster: string, member = '') => parsePlanText(planText(cluster, 
 
 function settingsOf(cluster: string, member = ''): Readonly<Record<string, string>> {
   const plan = parse(cluster, member);
-  return Object.assign({}, ...plan.members.map((each) => runtimeFor(plan).settings(each, '/dir')));
+  return Object.assign({}, ...plan.members.map((each) => runtimeFor(plan).layout.settings(each, '/dir')));
 }
 
 for (const engine of ['included', 'etcd'])
@@ -35,7 +35,7 @@ for (const engine of ['included', 'etcd'])
 test('an instance has its own unit and paths, and a plan without one keeps the usual ones', (t) => {
   const names = (cluster: string): readonly string[] => {
     const plan = parse(`engine: etcd, run: systemd, ${cluster}`);
-    const layout = runtimeFor(plan).hostLayout();
+    const layout = runtimeFor(plan).layout.hostLayout();
     return [layout.service, layout.etc, ...plan.members.map(layout.dataFolder)];
   };
   t.deepEqual(names(''), ['etcd', '/etc/quorate', '/var/lib/etcd']);

@@ -5,10 +5,10 @@ import { toCsv } from '../../../wizard/access/history/csv.js';
 import { readInvitees } from '../../../wizard/portal/invitees-csv.js';
 import { temporaryFolder } from '../apply/folder.js';
 
-function read(t: ExecutionContext, content: string | Buffer) {
+function read(t: ExecutionContext, content: string | Buffer, warnings: string[] = []) {
   const path = join(temporaryFolder(t), 'people.csv');
   writeFileSync(path, content);
-  return readInvitees(path, { roles: ['default'] }, new Date('2030-01-01'));
+  return readInvitees(path, { roles: ['default'] }, new Date('2030-01-01'), (text) => warnings.push(text));
 }
 
 const plain = 'name,role,until\njürgen,"a, b",2030-01-31\nann,,\n';
@@ -22,6 +22,14 @@ const files = {
   'line ends of classic Mac OS': plain.replaceAll('\n', '\r'),
   'a line that names the separator': 'sep=;\nname;role;until\njürgen;a,b;2030-01-31\nann\n',
   'no headings, and decomposed letters': ' jürgen ,a;b,2030-01-31\nann'.normalize('NFD'),
+  'a title row': 'Staff list Q1;;\n;;\nName;Role;Until\njürgen;a,b;2030-01-31\nann\n',
+  'a title with another separator': 'Staff, first quarter\nName;Role;Until\njürgen;a,b;2030-01-31\nann\n',
+  ...Object.fromEntries(
+    ['Valid until', 'Expiry', 'Last day', 'Until (UTC)'].map((name) => [
+      `the heading ${name}`,
+      plain.replace('until', name),
+    ]),
+  ),
   'other columns, in another order':
     'Name,Until,"Notes; more",Role,User\nJ. M.,2030-01-31,"two\nlines","a,b",jürgen\nAnn Lee,,,,ann\n',
 };
@@ -33,6 +41,18 @@ for (const [form, content] of Object.entries(files))
       { name: 'ann', roles: ['default'], until: undefined },
     ]);
   });
+
+test('what is ignored is named', async (t) => {
+  const warnings: string[] = [];
+  await read(t, plain, warnings);
+  t.deepEqual(warnings, []);
+  await read(t, 'Staff list\nName,Role,Leaves on,Empty\nann,a,2030-01-31,,x\n', warnings);
+  t.regex(warnings.join(), /: line 1, column "Leaves on", column 5;/);
+});
+
+test('a user who is named like a heading does not hide the rows above', async (t) => {
+  t.like(await read(t, 'ann,a\nmail,a\n'), [{ name: 'ann' }, { name: 'mail' }]);
+});
 
 test('all mistakes in a file are reported with their lines', async (t) => {
   const message =

@@ -86,6 +86,7 @@ for (const engine of ['included', 'etcd'] as const)
         t.like(events.at(-1), { event: 'refused' });
         t.regex(events.at(-1)?.reason ?? '', reason);
       }
+      t.regex((await exchange(token)).stderr, /this token was used already/);
       const byScript = await shell(
         `mkdir ${home}/job && cd ${home}/job && curl ${curlOptions(contact)} ${contact.url}/jobs/script | sh`,
         { QUORATE_TOKEN: await sign() },

@@ -35,8 +35,17 @@ judge('etcdctl', 'curl', 'openssl').test(
         t.regex(await fails(t, cluster, ...line.split(' '), '--role', 'writer', '--yes'), refusal, line);
     }
     t.regex(await fails(t, cluster, 'invite', 'olga'), /olga signs in at the portal again/);
+    cluster.writePlan((text) => text.replace('users: [', 'users: [{ name: olga, roles: [writer] }, '));
+    t.regex(await fails(t, cluster, 'apply'), /names belong to users of the portal: olga;/);
+    cluster.writePlan(() => plan);
     t.true(await renews(olga));
-    const { link, code } = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', 'bob');
+    const { link, code, until } = await jsonOf<{ link: string; code: string; until: string }>(
+      t,
+      cluster,
+      'invite',
+      'bob',
+    );
+    t.true(Date.parse(until) > Date.now(), 'another device keeps the end date');
     t.true(await writes({ name: 'bob', folder: await joinWith(t, portal, link, code) }));
 
     await portal.stop();

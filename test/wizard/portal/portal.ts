@@ -1,14 +1,15 @@
 import assert from 'node:assert';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { PortalRecords } from '../../../wizard/portal/records/invitations.js';
 import { deriveRecordKey, EncryptedStore } from '../../../wizard/portal/records/sealed.js';
 import { freePort } from '../../ports.js';
 import { main } from '../cli/commands/quorate.js';
-import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from '../run/cluster.js';
+import { appliedCluster, type ClusterOptions, plannedCluster, rootClient, type TestCluster } from '../run/cluster.js';
 
 /** What `quorate invite --json` prints. */
 export interface Invitation {
@@ -48,17 +49,28 @@ export interface SignInOfTest {
 /** Writes files into DIR. @returns more settings of the portal */
 type Prepare = (dir: string) => object;
 
+interface PortalOptions extends ClusterOptions {
+  readonly signIn?: SignInOfTest;
+  readonly prepare?: Prepare;
+  /** The bin of an earlier release, which then creates DIR, and starts the members and the portal. */
+  readonly program?: string;
+}
+
 export async function runningPortal(
   t: ExecutionContext,
-  { signIn, prepare, ...options }: ClusterOptions & { readonly signIn?: SignInOfTest; readonly prepare?: Prepare } = {},
+  { signIn, prepare, program, ...options }: PortalOptions = {},
 ): Promise<TestPortal> {
-  const cluster = await appliedCluster(t, options);
+  const cluster = await (program === undefined ? appliedCluster : plannedCluster)(t, options);
   const port = await freePort();
   const settings = { host: 'localhost', port, ...(signIn && { signIn: signIn.settings }), ...prepare?.(cluster.dir) };
   cluster.writePlan((text) => `${text}portal: ${JSON.stringify(settings)}\n`);
   await signIn?.start(`https://localhost:${port}/sign-in/callback`);
-  const up = await cluster.run(['up', '--detach']);
-  t.is(up.code, 0, up.stderr);
+  if (program === undefined) {
+    const up = await cluster.run(['up', '--detach']);
+    t.is(up.code, 0, up.stderr);
+  } else
+    for (const words of [['apply'], ['up', '--detach']])
+      await promisify(execFile)(process.execPath, [program, ...words, '--dir', cluster.dir]);
   const events: TestPortal['events'][number][] = [];
   const start = async (bin = main) => {
     const child = spawn(process.execPath, [bin, 'portal', '--dir', cluster.dir], {
@@ -69,7 +81,7 @@ export async function runningPortal(
     for await (const line of createInterface(child.stderr)) if (line.includes(' is open')) return child;
     throw new Error('the portal did not start');
   };
-  let running = await start();
+  let running = await start(program);
   const stop = async () => {
     if (running.signalCode !== null) return;
     const closed = once(running, 'exit');
@@ -91,9 +103,9 @@ export async function runningPortal(
     },
     pid: () => running.pid,
     stop,
-    restart: async (program) => {
+    restart: async (bin) => {
       await stop();
-      running = await start(program);
+      running = await start(bin);
     },
   };
 }

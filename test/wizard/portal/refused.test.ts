@@ -137,8 +137,10 @@ for (const engine of ['included', 'etcd'] as const) {
       const other = await Portal.open({ folder: cluster.at('portal'), now: () => new Date(), log: () => {} });
       t.teardown(() => other.close());
       await t.throwsAsync(other.enrolment.enter('before', code), { instanceOf: ClusterError });
+      const { pin } = portal.files.contact;
       t.is((await cluster.run(['apply'])).code, 0);
       await portal.reload();
+      t.not(portal.files.contact.pin, pin, 'the key that links pin was on the same machine');
       await invite('again', await recordsOf(t, cluster));
       t.true('files' in (await portal.enrolment.join('again', { code }, { key: newKey() })));
     },

@@ -42,6 +42,26 @@ for (const [what, { signIn, message }] of Object.entries(mistakes))
     t.regex(error.findings.map((each) => formatPlanFinding(each)).join('\n'), message);
   });
 
+test("a job on a public platform needs a claim that names the project's owner", (t) => {
+  const warningsFor = (issuer: string, claims: object): string => {
+    const access = { users: [{ name: 'ci', roles: ['root'], key: 'portal' }] };
+    const portal = { host: 'db1', jobs: [{ user: 'ci', issuer, audience: 'demo', claims }] };
+    const { warnings } = parsePlan({ ...planWith(right), access, portal }, 'quorate.yaml');
+    return warnings.flatMap(({ what }) => (what.includes('owners') ? what : [])).join();
+  };
+  const [github, gitlab] = ['https://token.actions.githubusercontent.com', 'https://gitlab.com/'];
+  for (const claims of [
+    { ref: 'refs/heads/main', environment: 'production' },
+    { repository: 'example*' },
+    { sub: 'repo:*/shop:*' },
+  ])
+    t.regex(warningsFor(github, claims), /gets no certificate/, JSON.stringify(claims));
+  t.regex(warningsFor(gitlab, { ref: 'main' }), /gets no certificate/);
+  for (const claims of [{ repository: 'example/*' }, { repository_owner_id: '17' }, { sub: 'repo:example/shop:*' }])
+    t.is(warningsFor(github, claims), '');
+  t.is(warningsFor('https://gitlab.example.org', { ref: 'main' }), '');
+});
+
 test('apply copies the client secret for the portal, and shows it nowhere', async (t) => {
   const cluster = await plannedCluster(t);
   const signIn = JSON.stringify({ ...right, secretFile: 'secret.txt' });

@@ -133,7 +133,13 @@ judge(...tools, 'pwsh').test(
     }
 
     // A compromised portal signs anything. The settings are sourced by shells, so they must not get its commands.
-    const update = { certificate: fileOf(ann, 'ann.crt'), ca: 'ca', endpoints: 'https://m1:2379', portal: here.url };
+    const update = {
+      certificate: fileOf(ann, 'ann.crt'),
+      ca: 'ca',
+      endpoints: 'https://m1:2379',
+      portal: here.url,
+      access: '',
+    };
     for (const field of ['endpoints', 'portal']) {
       const hostile = { ...update, [field]: "https://m1'; touch run; '" };
       renewals.renewSigned = async ({ challenge }) => signResponse(hostile, challenge, here.portal.files.signingKey);

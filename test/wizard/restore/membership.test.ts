@@ -62,7 +62,7 @@ test('a restored member that has lost its data exits and names the remedy', asyn
 
 async function serveFirst(cluster: TestCluster, environment: NodeJS.ProcessEnv = {}): Promise<Ended> {
   const { plan } = parsePlanText(await readFile(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const [settings] = plan.members.map((member) => runtimeFor(plan).settings(member, cluster.dir));
+  const [settings] = plan.members.map((member) => runtimeFor(plan).layout.settings(member, cluster.dir));
   return quorate(['serve'], '', { ...settings, ...environment });
 }
 

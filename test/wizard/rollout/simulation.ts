@@ -4,6 +4,7 @@ import assert from 'node:assert';
 import { planRollout, type Rollout } from '../../../wizard/rollout/planner.js';
 import type { ChangeScope, FileChange, RolloutStep } from '../../../wizard/runtime/driver.js';
 import { FakeCluster, type FakeMember, newRelease, oldRelease } from './fake-cluster.js';
+import { Random } from './random.js';
 
 const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
 
@@ -22,26 +23,6 @@ const files: readonly FileChange[] = [
   { path: 'portal.json', scope: 'settings', effect: 'live' },
   { path: 'member-list', scope: 'membership', effect: 'optional' },
 ];
-
-/** Mulberry32. */
-class Random {
-  #state: number;
-
-  constructor(seed: number) {
-    this.#state = seed;
-  }
-
-  next(): number {
-    this.#state = (this.#state + 0x6d2b79f5) | 0;
-    let value = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
-    value = (value + Math.imul(value ^ (value >>> 7), 61 | value)) ^ value;
-    return ((value ^ (value >>> 14)) >>> 0) / 2 ** 32;
-  }
-
-  chance = (probability: number): boolean => this.next() < probability;
-
-  pick = <Item>(items: readonly Item[]): Item => items[Math.floor(this.next() * items.length)] as Item;
-}
 
 type Origin = 'new' | 'adopted' | 'deployed';
 

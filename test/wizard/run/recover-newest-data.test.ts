@@ -1,11 +1,14 @@
 // `quorate recover` never discards the newest data without being told to.
 
-import { cpSync, rmSync } from 'node:fs';
-import { stopMember } from '../../../wizard/runtime/local/member-process.js';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { memberSchema } from '../../../wizard/plan/schema.js';
+import { stopMember, stopMembers } from '../../../wizard/runtime/local/member-process.js';
 import { rebuildStateSection } from '../../../wizard/workspace/rebuild-record.js';
 import { judge } from '../../judges.js';
+import { freePorts } from '../../ports.js';
 import { inKit } from '../../shell.js';
-import { eventually, rootClient, type TestCluster } from './cluster.js';
+import { rootClient, type TestCluster } from './cluster.js';
 import { prepared } from './prepared.js';
 
 const storedValue = async ({ at }: TestCluster, key: string): Promise<string> =>
@@ -15,54 +18,61 @@ function loseData({ at }: TestCluster, ...names: readonly string[]): void {
   for (const name of names) rmSync(at(`data/${name}`), { recursive: true });
 }
 
+async function killRecovery(cluster: TestCluster, after: string): Promise<void> {
+  const killHook = new URL('../../lifecycle/kill-hook.js', import.meta.url);
+  const { stderr } = await cluster.run(['recover', '--yes'], {
+    NODE_OPTIONS: `--import=${killHook}`,
+    KILL_AFTER: after,
+  });
+  if (!stderr.trimEnd().split('\n').at(-1)?.includes(after)) throw new Error(`the recovery was not killed: ${stderr}`);
+}
+
+/** What 0.2.0 recorded while it rebuilt the cluster from m1. */
+const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
+  survivor: 'm1',
+  joining: members.slice(1).map((member) => memberSchema.parse({ ...member, host: '127.0.0.1' })),
+  unreachable: [],
+  stage,
+});
+
 for (const engine of ['included', 'etcd'] as const) {
   const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
     t.timeout(240_000);
-    const { cluster, done } = await prepared(t, { engine, count: 3 });
+    const { cluster, run, done } = await prepared(t, { engine, count: 3 });
     await done('up -d');
     await done(`snapshot save ${cluster.at('start.db')}`);
     await done('down');
     loseData(cluster, 'm2', 'm3');
-    const recovery = cluster.start(['recover', '--yes']);
-    await eventually('m1 is being started', () => cluster.pid('m1'));
-    recovery.kill('SIGKILL');
-    await recovery.ended;
-    const record = await rebuildStateSection.read(cluster.dir);
-    t.like(record, { survivor: 'm1', stage: 'start' });
-    await done('down');
-    loseData(cluster, 'm1');
-    await done(`snapshot restore ${cluster.at('start.db')}`);
-    t.is(await rebuildStateSection.read(cluster.dir), undefined);
-    await done('up -d');
+    await killRecovery(cluster, 'created a new cluster');
+    t.regex((await run('status')).stderr, /not in the cluster: m2, m3; to repair it: quorate recover/);
+    await done(`snapshot restore ${cluster.at('start.db')} --yes`);
 
     for (const others of ['running', 'stopped']) {
       // A restore with 0.2.0 left the record behind.
-      await rebuildStateSection.write(cluster.dir, record);
+      await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'start'));
       await stopMember(cluster.dir, 'm1');
       await done(`kv put /app/a ${others}`);
       if (others === 'stopped') await done('down');
-      t.notRegex(await done('recover --yes'), /interrupted|new cluster/);
+      t.notRegex(await done('recover --yes'), /unfinished|new cluster/);
       t.is(await storedValue(cluster, '/app/a'), others);
       t.is(await rebuildStateSection.read(cluster.dir), undefined);
     }
   });
 }
 
-judge('etcdctl').test('members that an abandoned recovery took out of the plan return after a restore', async (t) => {
+judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
   t.timeout(240_000);
   const { cluster, run, done } = await prepared(t, { count: 2 });
   await done('up -d');
   await done(`snapshot save ${cluster.at('start.db')}`);
-  await done('down');
-  loseData(cluster, 'm2');
-  const killHook = new URL('../../lifecycle/kill-hook.js', import.meta.url);
-  await cluster.run(['recover', '--yes'], { NODE_OPTIONS: `--import=${killHook}`, KILL_AFTER: 'moved members/m2' });
+  await done('member remove m2 --yes');
+  await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'add'));
   await done('down');
   rmSync(cluster.at('data'), { recursive: true });
   await done(`snapshot restore ${cluster.at('start.db')}`);
-  t.regex((await run('status')).stderr, /has taken m2 out of the plan; to finish it: quorate recover/);
+  t.regex((await run('status')).stderr, /has taken m2 out of the plan; to repair it: quorate recover/);
   // A later interruption leaves a member in the plan without its files.
   rmSync(cluster.at('members/m1'), { recursive: true });
   await done('recover --yes');
@@ -113,3 +123,29 @@ judge('etcdctl').test(
     t.is(await storedValue(cluster, '/app/a'), 'acknowledged');
   },
 );
+
+judge('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
+  t.timeout(240_000);
+  const { cluster, run, done } = await prepared(t, { count: 3 });
+  await done('up -d');
+  await rootClient(t, cluster, cluster.members.slice(0, 1)).put('/app/a', 'kept');
+  await stopMembers(cluster.dir, ['m2', 'm3']);
+  loseData(cluster, 'm2', 'm3');
+  const [taken, clientPort, peerPort] = await freePorts(3);
+  const server = createServer().listen(taken, '127.0.0.1');
+  t.teardown(() => server.close());
+  const [pid, plan] = [cluster.pid('m1'), readFileSync(cluster.at('quorate.yaml'), 'utf8')];
+  t.regex((await run(`recover --yes --replace m2=127.0.0.1:${taken},${peerPort}`)).stderr, /^error: .*is in use/m);
+  t.deepEqual([cluster.pid('m1'), readFileSync(cluster.at('quorate.yaml'), 'utf8')], [pid, plan]);
+
+  await killRecovery(cluster, 'created a new cluster');
+  await done('down');
+  const line = `recover --yes --replace m2=127.0.0.1:${clientPort},${peerPort} --drop m3`;
+  await done(line);
+  t.regex(await done(line), /needs no recovery/);
+  t.regex((await run(`recover --replace m1=127.0.0.1:${clientPort}`)).stderr, /is the address of m2/);
+  const { stdout } = await inKit(cluster.at('users/root'), 'root', 'etcdctl member list');
+  t.deepEqual(stdout.match(/(?<=started, )m\d/g)?.sort(), ['m1', 'm2']);
+  t.true(stdout.includes(`:${clientPort}, false`), stdout);
+  t.is(await storedValue(cluster, '/app/a'), 'kept');
+});

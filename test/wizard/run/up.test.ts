@@ -24,51 +24,54 @@ async function statusOf(cluster: TestCluster): Promise<{ code: number | null; me
   return { code, members: JSON.parse(stdout).members };
 }
 
-test('up --detach says how to connect, status sees every member, a second up starts nothing, down stops all', async (t) => {
-  const cluster = await appliedCluster(t, { count: 3 });
-  const up = await cluster.run(['up', '--detach']);
-  t.is(up.code, 0, up.stderr);
-  t.regex(up.stderr, /demo is healthy: started m1, m2, m3\nfor daily .*: quorate upkeep --install --dir .*\n$/);
-  const put = judge('etcdctl').present
-    ? `. ${cluster.at('users/app/app.env')}\netcdctl put /app/hello world`
-    : `quorate kv put /app/hello world --dir ${cluster.dir}`;
-  t.is(up.stdout, `${put}\nquorate status --dir ${cluster.dir}\n`);
-  const status = await statusOf(cluster);
-  t.is(status.code, 0);
-  t.deepEqual(
-    status.members.map(({ name, pid }) => [name, pid]),
-    cluster.members.map(({ name }) => [name, cluster.pid(name)]),
-  );
-  t.deepEqual(status.members.map(({ state }) => state).sort(), ['follower', 'follower', 'leader']);
-  t.is(modeOf(cluster.at('run')), 0o700);
-  for (const { name } of cluster.members)
-    t.deepEqual([modeOf(cluster.at(`run/${name}.log`)), modeOf(cluster.at(`run/${name}.pid`))], [0o600, 0o600]);
+test.serial(
+  'up --detach says how to connect, status sees every member, a second up starts nothing, down stops all',
+  async (t) => {
+    const cluster = await appliedCluster(t, { count: 3 });
+    const up = await cluster.run(['up', '--detach']);
+    t.is(up.code, 0, up.stderr);
+    t.regex(up.stderr, /demo is healthy: started m1, m2, m3\nfor daily .*: quorate upkeep --install --dir .*\n$/);
+    const put = judge('etcdctl').present
+      ? `. ${cluster.at('users/app/app.env')}\netcdctl put /app/hello world`
+      : `quorate kv put /app/hello world --dir ${cluster.dir}`;
+    t.is(up.stdout, `${put}\nquorate status --dir ${cluster.dir}\n`);
+    const status = await statusOf(cluster);
+    t.is(status.code, 0);
+    t.deepEqual(
+      status.members.map(({ name, pid }) => [name, pid]),
+      cluster.members.map(({ name }) => [name, cluster.pid(name)]),
+    );
+    t.deepEqual(status.members.map(({ state }) => state).sort(), ['follower', 'follower', 'leader']);
+    t.is(modeOf(cluster.at('run')), 0o700);
+    for (const { name } of cluster.members)
+      t.deepEqual([modeOf(cluster.at(`run/${name}.log`)), modeOf(cluster.at(`run/${name}.pid`))], [0o600, 0o600]);
 
-  const pids = cluster.members.map(({ name }) => cluster.pid(name));
-  for (const args of [['up', '--detach'], ['up']]) {
-    const again = await cluster.run(args);
-    t.is(again.code, 0);
-    t.regex(again.stderr, /^all 3 members of demo are running already\n/);
-    t.is(again.stdout, up.stdout);
-  }
-  t.deepEqual(
-    cluster.members.map(({ name }) => cluster.pid(name)),
-    pids,
-  );
+    const pids = cluster.members.map(({ name }) => cluster.pid(name));
+    for (const args of [['up', '--detach'], ['up']]) {
+      const again = await cluster.run(args);
+      t.is(again.code, 0);
+      t.regex(again.stderr, /^all 3 members of demo are running already\n/);
+      t.is(again.stdout, up.stdout);
+    }
+    t.deepEqual(
+      cluster.members.map(({ name }) => cluster.pid(name)),
+      pids,
+    );
 
-  const down = await cluster.run(['down', '--json']);
-  t.deepEqual([down.code, JSON.parse(down.stdout)], [0, { stopped: ['m1', 'm2', 'm3'] }]);
-  for (const pid of pids) t.false(isAlive(pid ?? 0));
-  const after = await statusOf(cluster);
-  t.deepEqual(
-    [after.code, after.members.map(({ state }) => state)],
-    [1, ['unreachable', 'unreachable', 'unreachable']],
-  );
-  const none = await cluster.run(['down']);
-  t.deepEqual([none.code, none.stderr], [0, 'no member is running on this machine\n']);
-});
+    const down = await cluster.run(['down', '--json']);
+    t.deepEqual([down.code, JSON.parse(down.stdout)], [0, { stopped: ['m1', 'm2', 'm3'] }]);
+    for (const pid of pids) t.false(isAlive(pid ?? 0));
+    const after = await statusOf(cluster);
+    t.deepEqual(
+      [after.code, after.members.map(({ state }) => state)],
+      [1, ['unreachable', 'unreachable', 'unreachable']],
+    );
+    const none = await cluster.run(['down']);
+    t.deepEqual([none.code, none.stderr], [0, 'no member is running on this machine\n']);
+  },
+);
 
-test('up in the foreground starts what is missing and on Ctrl-C stops only that', async (t) => {
+test.serial('up in the foreground starts what is missing and on Ctrl-C stops only that', async (t) => {
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await cluster.run(['up', '--detach'])).code, 0);
   const [pid1, pid2] = [cluster.pid('m1'), cluster.pid('m2')];
@@ -127,13 +130,31 @@ for (const signal of ['SIGTERM', 'SIGHUP'] as const) {
   });
 }
 
-test('up in the foreground tells of a member that dies, and ends when none is left', async (t) => {
+/** Starts `up` in the foreground, and waits until it only watches its members. */
+async function attending({ dir }: TestCluster) {
+  const child = spawn(process.execPath, [main, 'up', '--dir', dir]);
+  const ended = Promise.all([once(child, 'close'), text(child.stderr)]).then(([[code], stderr]) => ({ code, stderr }));
+  await Promise.race([once(child.stdout, 'data'), ended]);
+  return { ended };
+}
+
+test.serial('up does not start a member again that stops just after it was ready', async (t) => {
+  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const up = cluster.start(['up']);
-  const pid = await eventually('m1 is healthy', async () =>
-    (await statusOf(cluster)).code === 0 ? cluster.pid('m1') : undefined,
-  );
-  process.kill(pid, 'SIGKILL');
+  // The members are recorded once they are ready, and before their settings are compared.
+  const isRecorded = () =>
+    existsSync(cluster.at('state.json')) && readFileSync(cluster.at('state.json'), 'utf8').includes('127.0.0.1');
+  process.kill(await eventually('m1 is ready', () => (isRecorded() ? cluster.pid('m1') : undefined)), 'SIGKILL');
+  const { code, stderr } = await up.ended;
+  t.is(code, 1, stderr);
+  t.notRegex(stderr, /restarted|running already/);
+});
+
+test('up in the foreground tells of a member that dies, and ends when none is left', async (t) => {
+  const cluster = await appliedCluster(t);
+  const up = await attending(cluster);
+  process.kill(cluster.pid('m1') ?? Number.NaN, 'SIGKILL');
   const { code, stderr } = await up.ended;
   t.is(code, 1);
   t.regex(
@@ -144,8 +165,7 @@ test('up in the foreground tells of a member that dies, and ends when none is le
 
 test('up in the foreground ends well when down is typed elsewhere', async (t) => {
   const cluster = await appliedCluster(t);
-  const up = cluster.start(['up']);
-  await eventually('m1 is healthy', async () => ((await statusOf(cluster)).code === 0 ? true : undefined));
+  const up = await attending(cluster);
   t.is((await cluster.run(['down'])).code, 0);
   const { code, stderr } = await up.ended;
   t.is(code, 0);
@@ -191,29 +211,32 @@ test('a member that ends during the first start is named with what it failed at,
   for (const { name } of cluster.members) t.is(cluster.pid(name), undefined);
 });
 
-test('of a cluster that has begun a majority goes on without a member that ends; fewer are stopped again', async (t) => {
-  const cluster = await appliedCluster(t, { count: 3 });
-  const spoil = (name: string): void =>
-    writeFileSync(cluster.at(`members/${name}/etc/quorate/initial-access.json`), 'no JSON');
-  t.is((await cluster.run(['up', '--detach'])).code, 0);
-  t.is((await cluster.run(['down'])).code, 0);
-  spoil('m2');
-  const most = await cluster.run(['up', '--detach']);
-  t.is(most.code, 0, most.stderr);
-  t.regex(
-    most.stderr,
-    /^demo is running with 2 of 3 members: started m1, m3\nwarning: member m2 is unavailable: --initial-access-file .* it is not JSON\nhint: .*quorate apply/m,
-  );
-  t.is((await cluster.run(['down'])).code, 0);
-  spoil('m3');
-  const few = await cluster.run(['up', '--detach']);
-  t.deepEqual([few.code, few.stdout], [1, '']);
-  t.regex(
-    few.stderr,
-    /^error: 1 of 3 members can run, but 2 are needed:\n {2}m[23]: .*not JSON\n {2}m[23]: .*not JSON\nhint: /m,
-  );
-  for (const { name } of cluster.members) t.is(cluster.pid(name), undefined);
-});
+test.serial(
+  'of a cluster that has begun a majority goes on without a member that ends; fewer are stopped again',
+  async (t) => {
+    const cluster = await appliedCluster(t, { count: 3 });
+    const spoil = (name: string): void =>
+      writeFileSync(cluster.at(`members/${name}/etc/quorate/initial-access.json`), 'no JSON');
+    t.is((await cluster.run(['up', '--detach'])).code, 0);
+    t.is((await cluster.run(['down'])).code, 0);
+    spoil('m2');
+    const most = await cluster.run(['up', '--detach']);
+    t.is(most.code, 0, most.stderr);
+    t.regex(
+      most.stderr,
+      /^demo is running with 2 of 3 members: started m1, m3\nwarning: member m2 is unavailable: --initial-access-file .* it is not JSON\nhint: .*quorate apply/m,
+    );
+    t.is((await cluster.run(['down'])).code, 0);
+    spoil('m3');
+    const few = await cluster.run(['up', '--detach']);
+    t.deepEqual([few.code, few.stdout], [1, '']);
+    t.regex(
+      few.stderr,
+      /^error: 1 of 3 members can run, but 2 are needed:\n {2}m[23]: .*not JSON\n {2}m[23]: .*not JSON\nhint: /m,
+    );
+    for (const { name } of cluster.members) t.is(cluster.pid(name), undefined);
+  },
+);
 
 test('up names the other cluster that uses its ports, and the command that stops it', async (t) => {
   const [first, second] = [await appliedCluster(t), await appliedCluster(t)];
@@ -225,7 +248,7 @@ test('up names the other cluster that uses its ports, and the command that stops
   t.true(stderr.endsWith(`or stop the cluster that uses it: quorate down --dir ${first.dir}\n`), stderr);
 });
 
-test('two runs of up at the same time start every member once', async (t) => {
+test.serial('two runs of up at the same time start every member once', async (t) => {
   const cluster = await appliedCluster(t, { count: 3 });
   const runs = await Promise.all([cluster.run(['up', '-d']), cluster.run(['up', '-d'])]);
   const said = runs.map(({ stderr }) => stderr).sort();

@@ -13,6 +13,7 @@ import { opensslFiles } from '../../../hand-made-etcd.js';
 import { until } from '../../../interop/until.js';
 import { judge } from '../../../judges.js';
 import { freePorts } from '../../../ports.js';
+import { kubeadmManifest } from '../../restore/kubeadm-manifest.js';
 import { runHere } from './quorate.js';
 
 const execute = promisify(execFile);
@@ -79,12 +80,27 @@ async function startMember(t: ExecutionContext, isK3s: boolean) {
       (await etcdctl('healthcheck-client', 'member', 'list', '--command-timeout=30s')).stdout.includes(clientUrl),
     );
   }
-  return { pki, dir, stop, joinSecondMember, run, done, etcdctl, adopt: `adopt ${as('healthcheck-client').join(' ')}` };
+  return {
+    startEtcd,
+    pki,
+    dir,
+    stop,
+    joinSecondMember,
+    run,
+    done,
+    etcdctl,
+    adopt: `adopt ${as('healthcheck-client').join(' ')}`,
+  };
 }
 
 judges.test('status, backups and access work without the CA key, and no CA is created', async (t) => {
-  const { dir, run, done, etcdctl, adopt } = await startMember(t, true);
-  t.regex((await run(`${adopt} --external`)).stderr, /another tool keeps running the members/);
+  const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, true);
+  const adopted = await run(`${adopt} --external`);
+  t.regex(adopted.stderr, /another tool keeps running the members/);
+  t.regex(adopted.stdout, /next: add a user for each client \(found: health, .*api\).*then quorate bootstrap/);
+  t.notRegex(adopted.stdout, /auth enable/);
+  const peerCa = join(pki, '../../peer-ca/ca');
+  t.regex((await run(`cert ca-import ${peerCa}.crt ${peerCa}.key`)).stderr, /is not the CA of the adopted cluster/);
   t.regex(await done('status'), /node1 server +364 days left/);
   t.regex(await done('recover'), /needs no recovery/);
   t.is((await run('recover --replace node1 --yes')).code, 2);
@@ -172,4 +188,45 @@ judges.test('a restore is refused while the cluster has members that joined afte
     await other.done(`snapshot restore ${dir}/saved.db`),
     /warning: no member responds.*Only node1 will be restored/,
   );
+});
+
+judges.test('DIR is compared with the CA and the cluster ID of the members', async (t) => {
+  t.timeout(120_000);
+  const { pki, dir, run, done, adopt, startEtcd } = await startMember(t, false);
+  await done('cert issue client job');
+  t.regex((await run(adopt)).stderr, /--cacert is a different CA than /);
+  t.false(existsSync(join(dir, 'quorate.yaml')));
+  await rename(dir, `${dir}.other`);
+  await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
+  t.regex((await run(adopt)).stderr, /^next: quorate apply/m);
+  await done('apply');
+  await done(`snapshot save ${dir}/saved.db`);
+
+  const path = join(dir, 'quorate.yaml');
+  const plan = readFileSync(path, 'utf8');
+  const [clientUrl = '', peerUrl = ''] = await freeUrls();
+  startEtcd('node2', clientUrl, peerUrl, `--initial-cluster node2=${peerUrl}`);
+  const node2 = `{ name: node2, host: 127.0.0.1, clientPort: ${new URL(clientUrl).port}, peerPort: ${new URL(peerUrl).port} }`;
+  await writeFile(path, plan.replace('members:\n', `members:\n  - ${node2}\n`));
+  await until('node2 serves', async () => /^node2 +leader/m.test((await run('status')).stdout));
+  t.regex((await run('adopt')).stderr, /the members belong to different clusters/);
+  await writeFile(path, plan);
+
+  // As after `kubeadm reset` and `kubeadm init`.
+  const [manifest, data] = [join(dir, '../manifests/etcd.yaml'), join(dir, '../node1')];
+  await writeFile(manifest, kubeadmManifest({ hostPath: data }));
+  await copyFile(`${dir}.other/pki/ca.crt`, join(pki, 'ca.crt'));
+  t.regex((await run(`snapshot restore ${dir}/saved.db --yes`)).stderr, /ca\.crt on node1 is a different CA than /);
+  t.true(existsSync(manifest));
+  t.deepEqual(readdirSync(data), ['member']);
+});
+
+judges.test('adopt says how to renew expired certificates', async (t) => {
+  const { pki, dir, run, adopt } = await startMember(t, false);
+  await run(adopt);
+  const expire = 'x509 -req -in node1.csr -CA ca.crt -CAkey ca.key -days -1 -extfile node1.ext -out server.crt';
+  await execute('openssl', expire.split(' '), { cwd: pki });
+  t.regex((await run('adopt')).stderr, /has expired\nhint: quorate cert renew --yes/);
+  await rename(dir, `${dir}.old`);
+  t.regex((await run(adopt)).stderr, /has expired\nhint: .*kubeadm certs renew/);
 });

@@ -135,8 +135,12 @@ const findings: readonly (readonly [args: readonly string[], code: number, said:
   [['member', 'rm', 'm1'], 2, /^error: there is no command "member rm"\nhint: did you mean quorate member remove\?\n$/],
   [['user', 'lst'], 2, /\nhint: did you mean quorate user list\?\n$/],
   [['cert', 'xyzzy'], 2, /\nhint: quorate cert --help lists the commands\n$/],
-  [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\n\(Did you mean --json\?\)\nhint: /],
-  [['plan', 'extra'], 2, /^error: too many arguments for 'plan'.*\nhint: /],
+  [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\n\(Did you mean --json\?\)\nusage: .*\nhint: /],
+  [
+    ['plan', 'extra'],
+    2,
+    /^error: too many arguments for 'plan'.*\nusage: quorate plan \[options\]\nhint: quorate plan --help/,
+  ],
   [['--dir'], 2, /^error: option '--dir <dir>' argument missing\nhint: /],
 ];
 

@@ -142,7 +142,7 @@ terminal.test(
     await pane.shows(/\? Create it in/);
     t.false(existsSync(dir));
     answer('y');
-    await pane.shows(/\? Install on 1 host over SSH now \(as root\)\?/);
+    await pane.shows(/\? Install on 1 host now, as root/);
     answer('n');
     await pane.shows(/Enter the passphrase of .*ca\.key/);
     answer('wrong');

@@ -1,7 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { detectHostAddress } from '../../../../wizard/cli/questions/observation.js';
 import { version } from '../../../../wizard/version.js';
 import type { Pane } from './tmux.js';
 
@@ -23,7 +22,7 @@ export const withoutChances = (screen: string): string =>
     .replaceAll(`  ${version()}`, '  VERSION')
     .replace(/\b[0-9a-f]{32}\b/g, 'SERIAL')
     .replace(/pki-[0-9a-f]{16}/g, 'pki-NUMBER')
-    .replace(/\d{8}T\d{6}Z|\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'DATE')
+    .replace(/\d{8}T\d{6}Z|\d{4}-\d\d-\d\d(?:T[\d:.]+Z| \d\d:\d\d UTC)/g, 'DATE')
     .replace(/(?<=127\.0\.0\.1:|,|Port: )\d{4,5}\b/g, 'PORT')
     .replace(/(?<=\S) {2,}/g, '  ');
 
@@ -39,19 +38,16 @@ export function film(
   also = (screen: string): string => screen,
 ): Film {
   const kept: string[] = [];
-  const address = detectHostAddress() ?? 'NONE';
   const normal = (screen: string): string =>
     also(screen)
       .replaceAll(dir, 'DIR')
       .replaceAll(dirname(dir), 'FOLDER')
-      // A machine without an address proposes a name.
-      .replaceAll(`m1 ${address}:2379`, 'm1 m1:2379')
       .replace(/[ \t]+$/gm, '')
       // Without colours, progress is printed instead of redrawn, but only on a slow machine.
       .replace(/^\[\d+\/\d+\] .*\n/gm, '')
       .replace(/^warning: no security fixes for Node\.js[^\n]*\n/m, '')
-      .replace(/; this host has (systemd|a kubelet)$/gm, '')
-      .replace(/which (is installed on this machine|has to be installed)/g, 'which IS OR IS NOT HERE')
+      .replace(/,\s+which\s+is\s+not\s+running\s+here$/gm, '')
+      .replace(/^checking demo\n/gm, '')
       .trim();
   return {
     async take(title, pattern) {

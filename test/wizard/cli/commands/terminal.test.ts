@@ -9,7 +9,7 @@ import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { main, quorate } from './quorate.js';
 import { film, withoutChances } from './screens.js';
-import { answer, openPane, select } from './tmux.js';
+import { answer, choose, openPane } from './tmux.js';
 
 const terminal = judge('tmux');
 
@@ -38,7 +38,7 @@ judge('tmux', 'etcdctl').test(
     for (const [title, question] of [
       ['where', /Where will the cluster run\?[\s\S]*⏎ select\s*$/],
       ['how many members', /How many members/],
-      ['review', /user app: readwrite prefix \/app\/\s+\? Create it in .* and start it\?/],
+      ['review', /app: readwrite prefix \/app\/[\s\S]*\? Start it now\?[\s\S]*⏎ select\s*$/],
     ] as const) {
       await take(title, question);
       t.false(existsSync(dir));
@@ -64,13 +64,10 @@ terminal.test(
     const address = server.address();
     const port = typeof address === 'object' ? address?.port : undefined;
     const dir = clusterFolder(t);
-    const pane = openPane(t, command(dir));
-    /** After a no to the review, the question that begins so. */
+    const pane = openPane(t, command(dir), { rows: 200 });
     const change = async (label: string): Promise<void> => {
-      await pane.shows(/\? Create it in .*\s*$/);
-      answer(pane, 'n');
-      await pane.shows(/Which answer[\s\S]*⏎ select\s*$/);
-      await select(pane, label);
+      await choose(pane, 'Start it now', 'Change something');
+      await choose(pane, 'Which answer', label);
     };
 
     await pane.shows(/Where will the cluster run/);
@@ -114,16 +111,17 @@ terminal.test(
     await pane.shows(/> the password has 73 bytes, at most 72/);
     answer(pane, 'correct horse');
 
-    await change('Another user');
+    await choose(pane, 'Start it now', 'Add users');
     await pane.shows(/\? Another user/);
     answer(pane, 'ADA');
     await pane.shows(/> "ADA" is already /);
-    answer(pane, '-');
+    answer(pane, 'bob');
+    await choose(pane, 'Permissions of bob', 'the role ada-writer');
 
-    const screen = await pane.shows(/user ada: readwrite prefix \/ada\/\s+\? Create it in .*\s*$/);
+    const screen = await pane.shows(/bob: readwrite prefix \/ada\/[\s\S]*⏎ select\s*$/);
     t.false(screen.includes('correct horse'));
     t.false(existsSync(dir));
-    answer(pane, 'y');
+    pane.press('Enter');
     await pane.shows(/ended with 0/);
     t.is(readFileSync(join(dir, 'users/ada/ada.password'), 'utf8'), 'correct horse\n');
     t.regex(
@@ -138,7 +136,7 @@ terminal.test('Ctrl-C at a question ends the wizard with 130, and nothing was wr
   const pane = openPane(t, command(dir));
   await pane.shows(/Where will the cluster run/);
   pane.press('C-c');
-  await pane.shows(/cancelled: nothing was written\s+hint: quorate init asks again\s+ended with 130/);
+  await pane.shows(/cancelled: nothing was written\s+hint: quorate init --dir \S+ asks again\s+ended with 130/);
   t.false(existsSync(dir));
 });
 

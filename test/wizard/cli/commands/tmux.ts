@@ -9,7 +9,7 @@ const lookMs = 40;
 /** A real terminal with a command in it. */
 export interface Pane {
   /** What stands on the screen once it matches. */
-  shows(pattern: RegExp): Promise<string>;
+  shows(pattern: RegExp, timeoutMs?: number): Promise<string>;
   /** The screen as it is, with the escapes that colour it. */
   colored(): string;
   type(text: string): void;
@@ -18,20 +18,20 @@ export interface Pane {
 }
 
 /** Starts a command in a terminal of its own; the screen says `ended with N` when it has. */
-export function openPane(t: ExecutionContext, command: string): Pane {
+export function openPane(t: ExecutionContext, command: string, { columns = 160, rows = 60 } = {}): Pane {
   const socket = `quorate-test-${randomUUID()}`;
   const tmux = (...args: readonly string[]): string =>
     execFileSync('tmux', ['-L', socket, '-f', '/dev/null', ...args], { encoding: 'utf8' });
-  tmux('new-session', '-d', '-x', '160', '-y', '60', `${command}; echo "ended with $?"; sleep 600`);
+  tmux('new-session', '-d', '-x', String(columns), '-y', String(rows), `${command}; echo "ended with $?"; sleep 600`);
   t.teardown(() => tmux('kill-server'));
   return {
-    async shows(pattern) {
-      const deadline = Date.now() + waitMs;
+    async shows(pattern, timeoutMs = waitMs) {
+      const deadline = Date.now() + timeoutMs;
       for (;;) {
         const screen = tmux('capture-pane', '-p', '-J');
         if (pattern.test(screen)) return screen;
         if (Date.now() > deadline) throw new Error(`the screen does not show ${pattern}:\n${screen}`);
-        await delay(lookMs);
+        await delay(timeoutMs > waitMs ? 5 * lookMs : lookMs);
       }
     },
     colored: () => tmux('capture-pane', '-p', '-e'),
@@ -47,15 +47,23 @@ export function answer(pane: Pane, text: string): void {
   pane.press('Enter');
 }
 
-const keyMs = 60;
 const linesMax = 40;
+const selectedLine = /❯ (.*)/;
 
 /** Moves down to the choice that begins so, and takes it. */
 export async function select(pane: Pane, label: string): Promise<void> {
-  for (let at = 0; !(await pane.shows(/❯/)).includes(`❯ ${label}`); at += 1) {
-    if (at > linesMax) throw new Error(`${label} is not in the menu`);
+  const selected = async (): Promise<string> => selectedLine.exec(await pane.shows(selectedLine))?.[1] ?? '';
+  for (let at = 0, line = await selected(); !line.startsWith(label); at += 1, line = await selected()) {
+    if (at > linesMax) throw new Error(`${label} is not in the menu:\n${await pane.shows(/^/)}`);
     pane.press('Down');
-    await delay(keyMs);
+    await pane.shows(new RegExp(`❯ (?!${line.trimEnd().replace(/[^\w\s]/g, '\\$&')} *\n)`));
   }
   pane.press('Enter');
+}
+
+/** Waits for the open menu with this question, and takes a choice. */
+export async function choose(pane: Pane, question: string, label: string, timeoutMs?: number): Promise<string> {
+  const screen = await pane.shows(new RegExp(`^\\? ${question}[^✔]*⏎ select\\s*$`, 'm'), timeoutMs);
+  await select(pane, label);
+  return screen;
 }

@@ -71,7 +71,7 @@ judged(
     await pane.shows(/incorrect PIN for the token my token; tries left: 2/);
     pane.type(token.pin);
     pane.press('Enter');
-    await pane.shows(/\? Install on 1 host over SSH now \(as root\)\?/);
+    await pane.shows(/\? Install on 1 host now, as root/);
     pane.type('n');
     pane.press('Enter');
     const screen = await pane.shows(/ended with 0/);

@@ -5,16 +5,18 @@ import { freePorts } from '../../../ports.js';
 import { plannedCluster } from '../../run/cluster.js';
 import { main, quorate } from './quorate.js';
 import { film, withoutChances } from './screens.js';
-import { answer, openPane, type Pane, select } from './tmux.js';
+import { answer, choose, openPane, type Pane, select } from './tmux.js';
 
 const terminal = judge('tmux');
 
-const menu = /\? What do you want to do with cluster demo\?[\s\S]*⏎ select\s*$/;
+const menu = /^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
+const ended = /✔ What do you want[\s\S]*\? What do you want to do\?[\s\S]*⏎ select\s*$/;
 
-/** Opens a task, and sees its first question or its end. */
-async function open(pane: Pane, label: string, then: RegExp): Promise<void> {
-  await pane.shows(menu);
-  await select(pane, label);
+/** Opens a task, and sees its first question or its end. @param path `GROUP/TASK`, or a task of the first menu */
+async function open(pane: Pane, path: string, then: RegExp): Promise<void> {
+  const [first = '', second] = path.split('/');
+  await choose(pane, 'What do you want', first);
+  if (second !== undefined) await choose(pane, 'Which task', second);
   await pane.shows(then);
 }
 
@@ -34,25 +36,27 @@ terminal.test(
     );
     const { take, end } = film(t, pane, 'day-two-live', dir, withoutChances);
     const again = async (): Promise<void> => {
+      await select(pane, 'quit');
+      await pane.shows(/ended with 0/);
       pane.press('Enter');
       await pane.shows(menu);
     };
-    const ended = /ended with \d/;
 
     await open(pane, 'show its status', ended);
     await take('show its status', ended);
     await again();
 
-    await open(pane, 'remove a user', /\? User[\s\S]*⏎ select/);
+    await open(pane, 'users/remove a user', /\? User[\s\S]*⏎ select/);
     pane.press('Escape');
-    await open(pane, 'remove a user', /\? User[\s\S]*⏎ select\s*$/);
+    await choose(pane, 'Which task', 'remove a user');
+    await pane.shows(/\? User[\s\S]*⏎ select\s*$/);
     pane.press('Enter');
     await pane.shows(/Remove app.*\? .*N/);
     answer(pane, 'y');
     await take('remove a user', ended);
     await again();
 
-    await open(pane, 'add a member', /\? Name and address/);
+    await open(pane, 'members/add a member', /\? Name and address/);
     answer(pane, 'm1 127.0.0.1:1');
     await pane.shows(/> .*m1/);
     answer(pane, typed);
@@ -65,21 +69,21 @@ terminal.test(
     await take('add a member', ended);
     await again();
 
-    await open(pane, 'replace a broken member', /\? Member[\s\S]*⏎ select/);
+    await open(pane, 'members/replace a broken member', /\? Member[\s\S]*⏎ select/);
     await select(pane, 'm2');
     await pane.shows(/Replace m\d by an empty member/);
     answer(pane, 'y');
     await take('replace a broken member', ended);
     await again();
 
-    await open(pane, 'remove a member', /\? Member[\s\S]*⏎ select/);
+    await open(pane, 'members/remove a member', /\? Member[\s\S]*⏎ select/);
     await select(pane, 'm4');
     await pane.shows(/Remove m4/);
     answer(pane, 'y');
     await take('remove a member', ended);
     await again();
 
-    await open(pane, 'renew certificates', /\? Certificates[\s\S]*⏎ select/);
+    await open(pane, 'certificates/renew certificates', /\? Certificates[\s\S]*⏎ select/);
     pane.press('Enter');
     await pane.shows(/Run it\?/);
     answer(pane, 'n');
@@ -90,7 +94,7 @@ terminal.test(
     await take('renew certificates', ended);
     await again();
 
-    await open(pane, 'rotate the CA', /Run it\?/);
+    await open(pane, 'certificates/rotate the CA', /Run it\?/);
     pane.press('Enter');
     await take('rotate the CA', ended);
     await again();
@@ -104,7 +108,7 @@ terminal.test(
     await again();
 
     const backup = join(dirname(dir), 'backup.db');
-    await open(pane, 'save a snapshot', /\? File/);
+    await open(pane, 'backup/save a snapshot', /\? File/);
     answer(pane, dir);
     await pane.shows(/already exists/);
     answer(pane, backup);
@@ -114,21 +118,24 @@ terminal.test(
     t.true(existsSync(backup));
     await again();
 
-    await open(pane, 'find problems', ended);
+    await open(pane, 'backup/find problems', ended);
     await take('find problems', ended);
     await again();
 
-    await open(pane, 'restore a snapshot', /\? Snapshot file/);
+    await open(pane, 'backup/restore a snapshot', /\? Snapshot file/);
     answer(pane, `${dir}/nothing.db`);
     await pane.shows(/does not exist/);
     answer(pane, backup);
     await pane.shows(/Run it\?/);
     pane.press('Enter');
-    await take('restore while it runs', ended);
+    await pane.shows(/Take these steps\?/);
+    answer(pane, 'y');
+    await pane.shows(/is healthy, and accepts writes/, 60_000);
+    await pane.shows(ended);
     t.is((await quorate(['down', '--dir', dir])).code, 0);
     renameSync(`${dir}/data`, `${dir}/data.before`);
     await again();
-    await open(pane, 'restore a snapshot', /\? Snapshot file/);
+    await open(pane, 'backup/restore a snapshot', /\? Snapshot file/);
     answer(pane, backup);
     await pane.shows(/Run it\?/);
     pane.press('Enter');
@@ -136,7 +143,7 @@ terminal.test(
     t.deepEqual(readdirSync(`${dir}/data`).sort(), ['m1', 'm2', 'm3']);
     await again();
 
-    await open(pane, 'apply the plan', ended);
+    await open(pane, 'start the members', ended);
     await take('start it again', ended);
     end();
   },

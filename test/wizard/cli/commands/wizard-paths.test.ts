@@ -1,85 +1,101 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
-import { main, quorate } from './quorate.js';
+import { main, quorate, runHere } from './quorate.js';
 import { film } from './screens.js';
-import { answer, openPane, select } from './tmux.js';
+import { answer, choose, openPane, select } from './tmux.js';
 
 const terminal = judge('tmux');
 
 const command = (dir: string): string => `env NO_COLOR=1 '${process.execPath}' '${main}' --dir '${dir}'`;
 
-terminal.test('servers with systemd and real etcd: a wrong answer, back, review, another answer, apply', async (t) => {
+/** Nothing listens on this port, so every login fails at once. */
+const unreachable = 'me@127.0.0.1:9';
+const withSsh = judge('tmux', 'ssh');
+
+withSsh.test('servers can be pasted in lines, corrected after a failed login, and left for later', async (t) => {
   t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   const pane = openPane(t, command(dir));
   const { take, end } = film(t, pane, 'systemd', dir);
   await take('the first question', /⏎ select/);
-  pane.press('Down');
-  await pane.shows(/❯ on servers/);
-  pane.press('Enter');
-  await pane.shows(/Cluster name/);
-  answer(pane, 'a/b');
-  await take('a wrong answer', /> "a\/b"/);
-  answer(pane, 'prod');
-  await pane.shows(/\? Engine[\s\S]*⏎ select/);
+  await select(pane, 'on servers with systemd');
+  await choose(pane, 'Engine', 'included');
+  await pane.shows(/\? Servers/);
+  answer(pane, '10.0.1');
+  await take('a wrong answer', /> .*IPv4/);
   pane.press('Escape');
-  await take('back', /\? Cluster name \(prod\)/);
-  pane.press('Enter');
-  await pane.shows(/Cluster name prod\s+\? Engine[\s\S]*⏎ select\s*$/);
-  pane.press('Down');
-  await pane.shows(/❯ etcd/);
-  pane.press('Enter');
-  await pane.shows(/\? How many members/);
-  answer(pane, '1');
-  await pane.shows(/Member 1 of 1/);
-  answer(pane, 'm1 10.0.0.1');
-  await pane.shows(/First user besides root/);
-  answer(pane, '-');
-  await pane.shows(/Passphrase for the CA key/);
-  pane.press('Enter');
-  await take('review', /\? Create it in/);
-  answer(pane, 'n');
+  await choose(pane, 'Engine', 'etcd');
+  await pane.shows(/\? Servers/);
+  pane.type(`${unreachable}\rme@127.0.0.2:9\r`);
+  await take('failed logins', /How do you want[\s\S]*⏎ select/);
+  await select(pane, 'Change the servers');
+  await pane.shows(/\? Servers.*127\.0\.0\.2:9/);
+  answer(pane, unreachable);
+  await choose(pane, 'How do you want', 'Only write the files');
+  await choose(pane, 'What will use it', 'Traefik');
+  await choose(pane, 'Write it now', 'Change something');
   await take('which answer', /Which answer[\s\S]*⏎ select/);
-  await select(pane, 'How many members');
-  await pane.shows(/\? How many members .* \(1\)/);
-  answer(pane, '3');
-  await pane.shows(/Member 2 of 3/);
-  answer(pane, 'm2 10.0.0.2');
-  await pane.shows(/Member 3 of 3/);
-  answer(pane, 'm3 10.0.0.3');
-  await pane.shows(/\? Create it in/);
+  await select(pane, 'Cluster name');
+  await pane.shows(/\? Cluster name/);
+  answer(pane, 'prod');
   t.false(existsSync(dir));
-  answer(pane, 'y');
-  await pane.shows(/\? Install on 3 hosts over SSH now \(as root\)\?/);
-  answer(pane, 'n');
+  await choose(pane, 'Write it now', 'Write the files');
   await take('done', /ended with 0/);
   end();
   t.is((await quorate(['plan', '--dir', dir, '--offline'])).code, 0);
 });
 
-terminal.test('static pods, line by line: 3 is three members, and nothing on the screen is redrawn', async (t) => {
+judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks again after an error', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const pane = openPane(t, command(dir));
+  await choose(pane, 'Where will', 'nowhere');
+  for (const names of ['db/1', 'db.example.org, 10.0.0.6']) {
+    await choose(pane, 'Certificate for', 'a server');
+    await pane.shows(/\? Host names/);
+    answer(pane, names);
+    await pane.shows(/\? Run it/);
+    pane.press('Enter');
+  }
+  await pane.shows(/error: [\s\S]*ended with 0/);
+  const verify = ['verify', '-CAfile', 'pki/ca.crt', '-verify_ip', '10.0.0.6', 'issued/server/db.example.org.crt'];
+  t.regex(execFileSync('openssl', verify, { cwd: dir, encoding: 'utf8' }), /OK/);
+});
+
+judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  for (const [line, code, message] of [
+    [`init ${unreachable} --yes`, 1, /Connection refused/],
+    [`init ${unreachable}`, 2, /no terminal/],
+    ['init 10.0.1 --yes', 2, /not a valid IPv4/],
+    ['init --for postgres --yes', 2, /not one of app, kubernetes, patroni/],
+    ['--yes statsu', 2, /no command "statsu"/],
+  ] as const) {
+    const result = await runHere(['--dir', dir, ...line.split(' ')]);
+    t.is(result.code, code, line);
+    t.regex(result.stderr, message);
+  }
+  t.false(existsSync(dir));
+});
+
+terminal.test('a StatefulSet, line by line: 3 is three members, and nothing on the screen is redrawn', async (t) => {
   t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   const pane = openPane(t, `${command(dir)} --plain`);
-  const { take, end } = film(t, pane, 'static-pod-plain', dir);
+  const { take, end } = film(t, pane, 'statefulset-plain', dir);
   const steps: readonly (readonly [shown: RegExp, typed: string])[] = [
-    [/Where will the cluster run\? \[[^\]]*\]: $/m, '5'],
-    [/is not a number from 1 to 4[\s\S]*: $/m, '3'],
-    [/Cluster name \[.*: $/m, '<'],
-    [/Cluster name .*<[\s\S]*cluster run\? \[a number, Enter: 3\]: $/m, ''],
-    [/cluster run[\s\S]*cluster run[\s\S]*cluster run.*\s+Cluster name \[.*: $/m, 'k8s'],
-    [/Engine \[.*: $/m, ''],
+    [/Where will the cluster run\? \[[^\]]*\]: $/m, '8'],
+    [/is not a number from 1 to 7[\s\S]*: $/m, '5'],
+    [/Engine \[.*: $/m, '<'],
+    [/cluster run\? \[a number, Enter: 5\]: $/m, ''],
+    [/Engine [\s\S]*Engine \[.*: $/m, '2'],
     [/How many members .*\[.*: $/m, '3'],
-    [/Member 1 of 3.*: $/m, 'm1 10.0.0.1'],
-    [/Member 2 of 3.*: $/m, 'm2 10.0.0.2'],
-    [/Member 3 of 3.*: $/m, 'm3 10.0.0.3'],
-    [/First user besides root.*: $/m, '-'],
-    [/Passphrase for the CA key/, ''],
-    [/Create it in .*: $/m, 'maybe'],
-    [/neither yes nor no\s+Create it in .*: $/m, 'y'],
+    [/Namespace.*: $/m, ''],
+    [/What will use it.*: $/m, ''],
+    [/Write it now.*: $/m, ''],
   ];
   for (const [shown, typed] of steps) {
     await pane.shows(shown);
@@ -87,8 +103,6 @@ terminal.test('static pods, line by line: 3 is three members, and nothing on the
     pane.type(typed);
     pane.press('Enter');
   }
-  await pane.shows(/Install on 3 hosts over SSH now \(as root\)\? .*: $/m);
-  answer(pane, 'n');
   await take('all of it', /ended with 0/);
   end();
 });
@@ -110,8 +124,8 @@ async function madeCluster(t: ExecutionContext, users: readonly string[]): Promi
 terminal.test('in a menu of names that begin with digits, a digit is part of a name and not a line', async (t) => {
   const dir = await madeCluster(t, ['2nd', '3rd', '1st']);
   const pane = openPane(t, command(dir));
-  await pane.shows(/⏎ select/);
-  await select(pane, 'remove a user');
+  await choose(pane, 'What do you want', 'users');
+  await choose(pane, 'Which task', 'remove a user');
   await pane.shows(/\? User[\s\S]*3rd[\s\S]*⏎ select\s*$/);
   pane.type('3');
   await pane.shows(/❯ 3rd\s[^1]*⏎ select/);
@@ -121,7 +135,8 @@ terminal.test('in a menu of names that begin with digits, a digit is part of a n
   await pane.shows(/ended with 130/);
 
   const plain = openPane(t, `${command(dir)} --plain`);
-  const menu = await plain.shows(/What do you want to do .*: $/m);
+  answer(plain, /(\d+): users/.exec(await plain.shows(/What do you want to do.*: $/m))?.[1] ?? '');
+  const menu = await plain.shows(/Which task.*: $/m);
   plain.type(/(\d+): remove a user/.exec(menu)?.[1] ?? '');
   plain.press('Enter');
   await plain.shows(/^2nd, w\n3rd, w\n1st, w\nUser \[one of these, Enter: 2nd, < to go back\]: $/m);
@@ -139,31 +154,35 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
   const pane = openPane(t, `clear; ${command(dir)}`);
   const { take, end } = film(t, pane, 'day-two', dir);
   await take('tasks', /⏎ select/);
-  const open = (label: string): Promise<void> => select(pane, label);
+  const open = async (group: string, label: string): Promise<void> => {
+    await choose(pane, 'What do you want', group);
+    await choose(pane, 'Which task', label);
+  };
   const leave = async (): Promise<void> => {
     pane.press('Escape');
-    await pane.shows(/^\? What do you want to do with cluster demo\?[\s\S]*⏎ select\s*$/m);
+    await pane.shows(/^\? Which task[\s\S]*⏎ select\s*$/m);
+    pane.press('Escape');
   };
-  await open('approve');
+  await open('users', 'approve');
   await pane.shows(/\? Request file/);
   answer(pane, 'nowhere.csr');
   await take('a request that is not there', /does not exist/);
   await leave();
-  await open('remove a user');
+  await open('users', 'remove a user');
   await take('which user', /\? User[\s\S]*⏎ select/);
   await leave();
-  await open('add a member');
-  await pane.shows(/\? Name and address/);
-  answer(pane, 'm2 0.0.0.0');
+  await open('members', 'add a member');
+  await pane.shows(/\? Server, as/);
+  answer(pane, 'admin@0.0.0.0');
   await take('a member with a wrong address', /> 0\.0\.0\.0 /);
   await leave();
-  await open('renew');
+  await open('certificates', 'renew');
   await take('what is renewed', /\? Certificates[\s\S]*⏎ select/);
   await leave();
-  await open('save a snapshot');
+  await open('backup', 'save a snapshot');
   await take('where the backup goes', /\? File/);
   await leave();
-  await open('add a user');
+  await open('users', 'add a user');
   await pane.shows(/\? User name/);
   for (const [wrong, said] of [
     ['../x', /> "\.\.\/x" /],
@@ -191,6 +210,7 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
   await take('review', /\? Run it\? \(Y\/n\)\s*$/);
   t.false(existsSync(join(dir, 'users/bob')));
   pane.press('Enter');
+  await choose(pane, 'What do you want', 'quit');
   await take('the command', /ended with 0/);
   end();
   t.true(existsSync(join(dir, 'users/bob/bob.crt')));

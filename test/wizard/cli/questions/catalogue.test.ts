@@ -3,7 +3,6 @@ import { chosenPasswords, planFromAnswers } from '../../../../wizard/cli/questio
 import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
 import { Interview } from '../../../../wizard/cli/questions/interview.js';
 import { parseMemberLine, printMemberLine } from '../../../../wizard/cli/questions/member-line.js';
-import type { MachineFacts } from '../../../../wizard/cli/questions/observation.js';
 import {
   type Answer,
   type Answers,
@@ -14,10 +13,10 @@ import {
 import { WizardError } from '../../../../wizard/errors.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { runModes } from '../../../../wizard/plan/values.js';
-import { type PortProbe, withFreePorts } from '../../../../wizard/runtime/local/ports.js';
+import { type PortProbe, withFreePorts } from '../../../../wizard/runtime/ports.js';
+import { environmentWith } from './environment.js';
 
 const allFree: PortProbe = async () => undefined;
-const observed: MachineFacts = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };
 
 /** Answers every question by its id, and with Enter where nothing is given. */
 async function answerAll(
@@ -27,7 +26,7 @@ async function answerAll(
   const answers: Record<string, Answer> = {};
   const asked: Question[] = [];
   for (;;) {
-    const question = await nextQuestion(answers, { probe, observed });
+    const question = await nextQuestion(answers, { ...environmentWith(), probe });
     if (question === undefined) return { answers, asked };
     asked.push(question);
     const answer = given[question.id] ?? question.default;
@@ -57,7 +56,7 @@ test('an assumed answer is asked for once it is to be changed, and those that fo
       return given[id] ?? proposal;
     },
   };
-  const interview = new Interview(prompter, { probe: allFree, observed });
+  const interview = new Interview(prompter, environmentWith());
   t.is((await interview.finish()).answers.user1Prefix, '/app/');
   interview.reopen('user1Name');
   t.is((await interview.finish()).answers.user1Prefix, '/ada/');
@@ -73,7 +72,7 @@ test('going back leads to the last question that was asked, past those whose ans
       return id === 'count' && asked.length === 2 ? backAnswer : proposal;
     },
   };
-  await new Interview(prompter, { probe: allFree, observed }).finish();
+  await new Interview(prompter, environmentWith()).finish();
   t.deepEqual(asked, ['run', 'count', 'run', 'count']);
 });
 
@@ -95,8 +94,12 @@ test('members get free ports in the place of those that are in use, and it is sa
 
 for (const count of ['1', '3', '5', '7']) {
   for (const run of runModes.filter((mode) => mode !== 'external')) {
-    test(`Enter is an answer to every question for ${count} members with run ${run}`, async (t) => {
-      const { answers } = await answerAll({ count, run });
+    test(`Enter answers every question but the servers, for ${count} members with run ${run}`, async (t) => {
+      const { answers } = await answerAll({
+        count,
+        run,
+        servers: Array.from({ length: Number(count) }, (_, at) => `db${at}`).join(' '),
+      });
       const { plan, warnings } = planFromAnswers(answers);
       t.is(plan.members.length, Number(count));
       t.is(plan.cluster.run, run);
@@ -164,7 +167,7 @@ const wrongAnswers: readonly (readonly [
   ['member2', 'm1 127.0.0.1:1,2', /is already the name of members\[0\]/],
   ['member2', 'm2 127.0.0.1', /port 2379 on 127\.0\.0\.1 is used twice: client port of m2/],
   ['member2', 'm2 10.0.0.2', /can't reach the loopback address 127\.0\.0\.1/],
-  ['member2', 'm2 m1:1,2', /m1 is also the host of m1/, { run: 'systemd' }],
+  ['member2 b', 'm2 10.0.0.1:1,2', /is also the host of m1/, { run: 'systemd', servers: 'a b c' }],
   ['user1Name', '', /may not be empty/],
   ['user1Name', '../x', /is not a valid user name/],
   ['user1Name', 'm2', /m2 is also the name of a member/],

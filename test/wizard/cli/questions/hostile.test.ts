@@ -1,18 +1,19 @@
 import test from 'ava';
 import { planFromAnswers } from '../../../../wizard/cli/questions/answers.js';
 import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
-import type { MachineFacts } from '../../../../wizard/cli/questions/observation.js';
-import type { Answer, TextQuestion } from '../../../../wizard/cli/questions/question.js';
-import { menuTasks } from '../../../../wizard/cli/questions/tasks.js';
+import { otherSetups } from '../../../../wizard/cli/questions/other-setups.js';
+import type { Answer, Question, TextQuestion } from '../../../../wizard/cli/questions/question.js';
+import { taskGroups } from '../../../../wizard/cli/questions/tasks.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { printPlan } from '../../../../wizard/plan/print.js';
 import { runModes } from '../../../../wizard/plan/values.js';
+import { environmentWith } from './environment.js';
 
 // Every prompt, with what a person would not type: refused there with a reason, or harmless in all that is made of it.
 
-const observed: MachineFacts = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };
-const surroundings = { probe: async () => undefined, observed };
+const surroundings = environmentWith();
+const usualAnswer = ({ id, default: proposal }: Question): Answer => (id === 'servers' ? 'db1' : proposal);
 
 const hostile: readonly string[] = [
   '',
@@ -78,7 +79,7 @@ for (const run of runModes.filter((mode) => mode !== 'external'))
       for (;;) {
         const question = await nextQuestion(answers, surroundings);
         if (question === undefined) break;
-        answers[question.id] = given[question.id] ?? question.default;
+        answers[question.id] = given[question.id] ?? usualAnswer(question);
       }
       const { plan } = planFromAnswers(answers);
       const text = printPlan(plan);
@@ -99,7 +100,7 @@ for (const run of runModes.filter((mode) => mode !== 'external'))
             t.false(obeyed.test(finding.what + (finding.hint ?? '')), whole(question, answer));
           }
         }
-      answers[question.id] ??= question.default;
+      answers[question.id] ??= usualAnswer(question);
     }
     t.true(refused > 100);
     t.is(Object.getPrototypeOf({}), Object.prototype);
@@ -107,7 +108,10 @@ for (const run of runModes.filter((mode) => mode !== 'external'))
 
 test('a cluster that is there: every question of every task', async (t) => {
   let refused = 0;
-  for (const task of menuTasks({ plan: defaultPlan, stage: 'none' }))
+  for (const task of [
+    ...taskGroups({ plan: defaultPlan, stage: 'none' }).flatMap(({ tasks }) => tasks),
+    ...otherSetups,
+  ])
     for (const question of task.questions) {
       if (question.kind !== 'text') continue;
       for (const answer of hostile) {

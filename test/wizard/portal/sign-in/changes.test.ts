@@ -1,10 +1,21 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
 import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
 import { judge } from '../../../judges.js';
-import { runHere } from '../../cli/commands/quorate.js';
 import { eventually, rootClient } from '../../run/cluster.js';
-import { done, isRejected, renews, shownPin, signedIn, signInPage, snapshotOf, statusOf, writes } from '../kits.js';
+import {
+  done,
+  fails,
+  isRejected,
+  renews,
+  shownPin,
+  signedIn,
+  signInPage,
+  snapshotOf,
+  statusOf,
+  writes,
+} from '../kits.js';
 import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 
@@ -39,17 +50,34 @@ judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and
   const { directory, signIn } = await runningProvider(t, false);
   const portal = await runningPortal(t, { signIn });
   const { cluster } = portal;
-  for (const name of ['ann', 'vic']) directory.set(name, { groups: ['dev'] });
-  const vic = await signedIn(t, portal, 'vic');
+  for (const name of ['ann', 'vic', 'tia']) directory.set(name, { groups: ['dev'] });
+  directory.set('leo', { groups: ['ops'] });
+  const [vic, tia, leo] = [
+    await signedIn(t, portal, 'vic'),
+    await signedIn(t, portal, 'tia'),
+    await signedIn(t, portal, 'leo'),
+  ];
   const restore = await snapshotOf(t, cluster);
   await done(t, cluster, 'user', 'remove', 'vic', '--yes');
   const ann = await signedIn(t, portal, 'ann');
+  t.true(await renews(tia), 'this uses up the refresh token in the snapshot');
+  directory.delete('leo');
+  t.false(await renews(leo));
+  await portal.stop();
   const said = await restore();
   t.regex(said, /were deleted again: vic\n/);
-  t.regex(said, /have to sign in again: ann\n/);
-  await eventually('ann is told to sign in again', async () =>
-    /sign in again/.exec((await runHere(['user', 'renew', ann.folder])).stderr)?.at(0),
-  );
+  t.regex(said, /^revoked role root from user leo$/m);
+  t.false(await writes(leo));
+  t.true(await writes(ann));
+
+  const file = cluster.at(`portal-state/accounts/${readdirSync(cluster.at('portal-state/accounts'))[0]}`);
+  const saved = readFileSync(file, 'utf8');
+  t.notRegex(Buffer.from(JSON.parse(saved).account, 'base64').toString(), /refreshToken/);
+  writeFileSync(file, saved.slice(0, 40));
+  t.regex(await fails(t, cluster, 'portal'), /accounts\/\w+\.json is damaged\nhint: delete it/);
+  writeFileSync(file, saved);
+  await portal.restart();
+  for (const kit of [tia, ann, tia]) t.true(await renews(kit), kit.name);
   directory.set('impostor', { name: 'ann', groups: ['dev'] });
   t.regex(await signInPage(portal, 'impostor'), /get access here/);
   t.true(await writes(await signedIn(t, portal, 'vic')));

@@ -22,11 +22,13 @@ export interface Behaviour {
   userInfo?: Reply;
   /** The response to a refresh token, instead of new tokens. */
   refresh?: Reply;
+  /** Refreshes of this subject fail with status 500, as those of a deleted user do at Dex. */
+  failsFor?: string;
   omitsIdTokenAtRefresh?: boolean;
   /** Whether the authorization request gets a refresh token. */
   allowsOffline?: (request: Fields) => boolean;
-  /** `draft` answers as Google does, and requires PKCE as Keycloak can. */
-  device?: 'draft';
+  /** Starts a device flow, and then refuses the secret, as Entra ID does. */
+  hasDeviceFlow?: boolean;
   wantsSecretInBody?: boolean;
 }
 
@@ -52,11 +54,14 @@ export async function imitatedProvider(t: ExecutionContext) {
     const { claims, refresh, omitsIdTokenAtRefresh, allowsOffline, wantsSecretInBody } = state.behaviour;
     // As GitLab does, it does not percent-decode the header.
     const sent = wantsSecretInBody ? fields.client_secret : atob(authorization.slice('Basic '.length)).split(':')[1];
-    if (sent !== secret) return [401, { error: 'invalid_client', error_description: 'wrong secret' }];
+    if (sent !== secret || fields.device_code !== undefined)
+      return [401, { error: 'invalid_client', error_description: 'wrong secret' }];
     if (fields.refresh_token !== undefined && refresh !== undefined) return refresh;
-    const request = grants.get(fields.code ?? fields.device_code ?? fields.refresh_token ?? '');
+    const request = grants.get(fields.code ?? fields.refresh_token ?? '');
     if (request === undefined) return [400, { error: 'invalid_grant' }];
-    const token = new SignJWT({ nonce: request.nonce, ...claims }).setProtectedHeader({ alg: 'RS256' });
+    const sub = request.sub ?? String(claims.sub);
+    if (sub === state.behaviour.failsFor) return [500, { error: 'server_error' }];
+    const token = new SignJWT({ nonce: request.nonce, ...claims, sub }).setProtectedHeader({ alg: 'RS256' });
     const idToken = await token
       .setIssuer(issuer)
       .setAudience('quorate')
@@ -67,8 +72,8 @@ export async function imitatedProvider(t: ExecutionContext) {
       200,
       {
         token_type: 'Bearer',
-        access_token: 'any',
-        refresh_token: allowsOffline?.(request) === false ? undefined : keep(request),
+        access_token: sub,
+        refresh_token: allowsOffline?.(request) === false ? undefined : keep({ ...request, sub }),
         id_token: fields.refresh_token !== undefined && omitsIdTokenAtRefresh ? undefined : idToken,
       },
     ];
@@ -83,27 +88,25 @@ export async function imitatedProvider(t: ExecutionContext) {
         token_endpoint: `${issuer}/token`,
         userinfo_endpoint: `${issuer}/me`,
         jwks_uri: `${issuer}/keys`,
-        device_authorization_endpoint: state.behaviour.device && `${issuer}/device`,
+        device_authorization_endpoint: state.behaviour.hasDeviceFlow && `${issuer}/device`,
         code_challenge_methods_supported: ['S256'],
         scopes_supported: ['openid', 'profile', 'email'],
       },
     ],
     '/keys': async () => [200, { keys: [await exportJWK(pair.publicKey)] }],
     '/auth': (fields) => [302, `${fields.redirect_uri}?state=${fields.state}&code=${keep(fields)}`],
-    '/device': (fields) =>
-      fields.code_challenge === undefined
-        ? [400, { error: 'invalid_request' }]
-        : [
-            200,
-            {
-              device_code: keep(fields),
-              user_code: 'ABCD',
-              verification_url: `${issuer}/enter`,
-              expires_in: 60,
-              interval: 1,
-            },
-          ],
-    '/me': () => state.behaviour.userInfo ?? [200, { sub: state.behaviour.claims.sub }],
+    '/device': (fields) => [
+      200,
+      {
+        device_code: keep(fields),
+        user_code: 'ABCD',
+        verification_uri: `${issuer}/enter`,
+        expires_in: 60,
+        interval: 1,
+      },
+    ],
+    '/me': (_fields, authorization = '') =>
+      state.behaviour.userInfo ?? [200, { sub: authorization.slice('Bearer '.length) }],
     '/token': tokens,
   };
   const server = createServer(

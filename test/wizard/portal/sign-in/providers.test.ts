@@ -14,7 +14,7 @@ import { shell } from '../../../shell.js';
 import { main, quorate, runHere } from '../../cli/commands/quorate.js';
 import { rootClient } from '../../run/cluster.js';
 import { portalHere } from '../here.js';
-import { jsonOf, renews, signedIn, signInPage, writes } from '../kits.js';
+import { done, jsonOf, renews, signedIn, signInLink, signInPage, writes } from '../kits.js';
 import { type Behaviour, imitatedProvider } from './imitation.js';
 
 const { test } = judge('curl', 'openssl', 'etcdctl');
@@ -62,7 +62,6 @@ test('settings adapt the sign-in to each kind of provider', async (t) => {
   await use({
     claims: google,
     allowsOffline: (request) => request.access_type === 'offline',
-    device: 'draft',
     wantsSecretInBody: true,
   });
   t.regex(await refusal(), /the provider says invalid_client: wrong secret; check .*clientAuth/);
@@ -70,9 +69,10 @@ test('settings adapt the sign-in to each kind of provider', async (t) => {
   t.regex(await refusal(), /is not verified; .*allowUnverifiedEmail/);
   const lenient = { ...ofGoogle, allowUnverifiedEmail: true, replace: { "'": '', '@example.org': '' } };
   await use(state.behaviour, lenient);
-  const oneil = { name: 'oneil', folder: join(here.home, 'oneil') };
-  const joined = await runHere(['join', portalLink(here.portal.files.contact, '/'), '--out', oneil.folder]);
-  t.regex(joined.stderr, /at https:\S+\/enter, with the code ABCD\n[\s\S]*your provider allows no renewal/);
+  const { link, code } = await signInLink(here, '');
+  process.env.CODE_OF_ONEIL = code;
+  const joined = await runHere(['join', link, '--code-env', 'CODE_OF_ONEIL', '--out', join(here.home, 'oneil')]);
+  t.regex(joined.stderr, /your provider allows no renewal/);
   await use(state.behaviour, { ...lenient, parameters: { access_type: 'offline' } });
   t.true(await renews(await signedIn(t, here, 'oneil')));
 
@@ -133,7 +133,13 @@ test('leavers lose their roles without renewing, and no failure of the provider 
   t.deepEqual(await rolesAfterCheck({}, 3 * dayMs), []);
   await signIn();
   await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
-  t.false(await renews(ann), 'without her record she would never be checked again');
+  t.true(await renews(ann));
+  await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
+  t.deepEqual(
+    await rolesAfterCheck({ refresh: [400, { error: 'invalid_grant' }] }),
+    [],
+    'she is checked without her record',
+  );
   await signIn();
   await use({ claims: account('ann') }, { blocked: ['ann'] });
   t.deepEqual(await auth.userGet('ann'), []);
@@ -145,6 +151,41 @@ test('leavers lose their roles without renewing, and no failure of the provider 
   next.state.behaviour = { claims: { ...account('ann'), sub: 'new' } };
   await here.configure({ signIn: { ...next.settings, formerIssuers: [settings.issuer] } });
   await signedIn(t, here, 'ann');
+  t.deepEqual(await auth.userGet('ann'), ['writer']);
+});
+
+test('a user whose checks alone keep failing is reported, and suspended after a day', async (t) => {
+  const { here, auth, use } = await setUp(t);
+  const { portal, clock, cluster } = here;
+  const connection = await portal.connection();
+  portal.connection = async () => connection;
+  const checkFor = async (hours: number, behaviour: Partial<Behaviour>): Promise<void> => {
+    await use({ claims: account('bob'), ...behaviour });
+    for (let hour = 0; hour < hours; hour += 1) {
+      clock.aheadMs += 3_600_001;
+      await portal.signIn?.checkUsers();
+    }
+  };
+  await use({ claims: account('ann') });
+  const ann = await signedIn(t, here, 'ann');
+  await use({ claims: account('bob') });
+  await signedIn(t, here, 'bob');
+
+  await checkFor(30, { refresh: [500, { error: 'server_error' }] });
+  await checkFor(20, { failsFor: 'id-ann' });
+  for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
+  t.like(
+    here.events.findLast(({ event }) => event === 'check failed'),
+    { name: 'ann' },
+  );
+  t.regex((await cluster.run(['user', 'list'])).stdout, /^ann +writer \(unverified\) .*\nbob +writer +sign-in/m);
+  t.regex(await done(t, cluster, 'status'), /user ann: the checks with the provider have failed since/);
+  await checkFor(6, { failsFor: 'id-ann' });
+  t.deepEqual([await auth.userGet('ann'), await auth.userGet('bob')], [[], ['writer']]);
+  t.regex((await cluster.run(['access', 'history', '--events'])).stdout, /revoked role writer: suspended/);
+
+  await use({ claims: account('ann') });
+  t.true(await renews(ann));
   t.deepEqual(await auth.userGet('ann'), ['writer']);
 });
 
@@ -161,7 +202,7 @@ test('a sign-in works in two tabs, under another name of the portal, for a termi
   const proxyUrl = `http://127.0.0.1:${await freePort()}`;
   await once(proxy.listen(Number(new URL(proxyUrl).port), '127.0.0.1'), 'listening');
   t.teardown(() => void proxy.close());
-  await use({ claims: account('ann') }, { proxy: proxyUrl });
+  await use({ claims: account('ann'), hasDeviceFlow: true }, { proxy: proxyUrl });
 
   const curl = async (words: string) => (await shell(`curl -sk -b ${home}/jar -c ${home}/jar ${words}`)).stdout;
   const openTab = () => curl(`-o /dev/null -w '%{redirect_url}' ${url}/sign-in`);
@@ -169,7 +210,7 @@ test('a sign-in works in two tabs, under another name of the portal, for a termi
     t.regex(await curl(`-L '${tab}'`), /data-id="[\w-]+"/);
   t.true(tunnels.length > 0);
 
-  // This provider has no sign-in for devices. Only the proxy knows the portal's name.
+  // This provider's device flow does not work with a secret. Only the proxy knows the portal's name.
   const address = portalLink(here.portal.files.contact, '/').replace('localhost', 'portal.invalid');
   const joining = spawn(process.execPath, [main, 'join', address, '--out', join(home, 'ann')], {
     env: { ...process.env, HTTPS_PROXY: proxyUrl },

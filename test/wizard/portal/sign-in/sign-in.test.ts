@@ -12,26 +12,9 @@ import { judge } from '../../../judges.js';
 import { shared } from '../../../shared.js';
 import { inKit } from '../../../shell.js';
 import { main, quorate, runHere } from '../../cli/commands/quorate.js';
-import { runningPortal, type TestPortal } from '../portal.js';
+import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
-
-/** At the provider. */
-async function signInAs(page: Page, id: string): Promise<void> {
-  await page.fill('[name=login]', id);
-  await page.fill('[name=password]', 'any');
-  await page.click('button[type=submit]');
-  await page.click('text=Continue');
-}
-
-async function signInAtPortal(page: Page, { url }: TestPortal, id: string): Promise<void> {
-  await page.context().clearCookies();
-  await page.goto(url);
-  await page.click('text="Sign in"');
-  await signInAs(page, id);
-  // This provider gives a refresh token only after a consent to that.
-  await page.waitForSelector('text=offline access');
-  await page.click('text=Continue');
-}
+import { consentToRenewals, signInAs, signInAtPortal } from './pages.js';
 
 /** Makes the key in the browser, and unpacks what it downloads. */
 async function downloadedKit(page: Page, home: string, name: string): Promise<string> {
@@ -105,10 +88,19 @@ for (const engine of ['included', 'etcd'] as const) {
       const [, where, code] = /account at (\S+), with the code (\S+)/.exec(line) ?? [];
       if (where === undefined || code === undefined) continue;
       await page.goto(where);
-      await page.fill('[name=user_code]', code);
-      await page.click('button[type=submit]');
-      await page.click('button[type=submit]');
-      await signInAs(page, 'ben');
+      // A client with a secret uses the portal's page, and a public one the provider's device flow.
+      if (engine === 'included') {
+        await page.fill('#code', code);
+        await page.click('text=Continue');
+        await page.click('text="Sign in"');
+        await signInAs(page, 'ben');
+        await consentToRenewals(page);
+      } else {
+        await page.fill('[name=user_code]', code);
+        await page.click('button[type=submit]');
+        await page.click('button[type=submit]');
+        await signInAs(page, 'ben');
+      }
     }
     t.deepEqual(await ended, [0, null]);
     t.is((await inKit(kit, 'ben', 'etcdctl put /app/hello world')).stdout, 'OK\n');

@@ -1,0 +1,114 @@
+// Several administrators share a cluster, as docs/servers.md describes.
+
+import { execFile } from 'node:child_process';
+import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { temporaryFolder } from '../certificates.js';
+import { main } from '../wizard/cli/commands/quorate.js';
+import { adminIn, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+
+const execute = promisify(execFile);
+
+onServers.test(
+  "upkeep survives a colleague's changes, and a removed administrator reads no later backup",
+  async (t) => {
+    t.timeout(600_000);
+    const booted = withCommandHost(t, await bootServers(t, 1));
+    const [host] = booted.servers;
+    const createAdmin = async (name: string) => {
+      const [identity, keyFile] = [await generateX25519Identity(), join(await temporaryFolder(t), 'key.txt')];
+      await writeFile(keyFile, `${identity}\n`, { mode: 0o600 });
+      const entry = `{ name: ${name}, key: ${await identityToRecipient(identity)} }`;
+      return { ...(await adminIn(t, booted)), identity, keyFile, entry };
+    };
+    const [ann, bob, leaver] = [await createAdmin('ann'), await createAdmin('bob'), await createAdmin('leaver')];
+    const plan = `version: 1
+cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig} } }
+members: [{ name: m1, host: ${host.address} }]
+access: { users: [{ name: eve, roles: [root] }] }
+admins: [${ann.entry}, ${bob.entry}, ${leaver.entry}]
+upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' } }
+`;
+    for (const { dir } of [ann, bob]) await writeFile(join(dir, 'quorate.yaml'), plan);
+    const sendFingerprint = async (from: typeof ann, to: typeof ann): Promise<void> =>
+      appendFile(to.keyFile, `# ${JSON.parse((await from.quorate('status', '--json')).stdout).fingerprint}\n`);
+    await ann.done('deploy', '--yes');
+    await sendFingerprint(ann, bob);
+    // Without systemd it prints a line for cron.
+    const install = `mount -t tmpfs none /run && ${process.execPath} ${main} upkeep --install --identity ${ann.keyFile} --dir ${ann.dir}`;
+    const { stdout: cronLine } = await execute(...booted.admin('unshare', '--mount', 'sh', '-c', install));
+    const runTimer = () => execute(...booted.admin('sh', '-c', cronLine.replace('17 3 * * * ', '')));
+
+    await bob.done('pull', '--identity', bob.keyFile);
+    await bob.done('user', 'remove', 'eve', '--yes');
+    const status = await ann.done('status');
+    t.regex(status, /outdated copy.*quorate pull/);
+    t.notRegex(status, /access apply/);
+    t.is((await ann.quorate('upkeep')).code, 1);
+    const refused = await ann.quorate('upkeep', '--status');
+    t.is(refused.code, 1);
+    t.regex(refused.stdout, /^certificates .*not run: .*outdated copy/m);
+    t.regex((await runTimer()).stderr, /now has copy/);
+    await ann.done('upkeep', '--status');
+    t.notRegex(await ann.done('status'), /outdated|eve/);
+    await appendFile(join(ann.dir, 'quorate.yaml'), '# a draft\n');
+    await runTimer();
+    t.regex(await readFile(join(ann.dir, 'quorate.yaml'), 'utf8'), /a draft/);
+
+    // The first call may join a run that is already under way.
+    const runHostTimer = () => host.run('systemctl start quorate-upkeep; systemctl start quorate-upkeep');
+    const readersOfNextBackup = async (): Promise<readonly boolean[]> => {
+      await runHostTimer();
+      await host.run('rm -f /mnt/*.age /var/backups/quorate/*.db /var/lib/quorate-upkeep/state.json');
+      await bob.done('kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root');
+      await runHostTimer();
+      const backup = Buffer.from(await host.run('base64 /mnt/*.age'), 'base64');
+      return Promise.all(
+        [ann, leaver].map(({ identity }) => {
+          const decrypter = new Decrypter();
+          decrypter.addIdentity(identity);
+          return decrypter.decrypt(backup).then(
+            () => true,
+            () => false,
+          );
+        }),
+      );
+    };
+    await bob.done('pull', '--identity', bob.keyFile);
+    t.deepEqual(await readersOfNextBackup(), [true, true]);
+    const planFile = join(bob.dir, 'quorate.yaml');
+    await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(/,\s*\{ name: leaver,[^}]*\}/, ''));
+    await rm(join(bob.dir, 'signing.key'));
+    await bob.done('cert', 'rotate-ca', '--new-keys', '--yes');
+    t.deepEqual(await readersOfNextBackup(), [true, false]);
+    await bob.done('cert', 'rotate-ca', '--finish', '--yes');
+    t.notRegex(await bob.done('status'), /changed settings|not on the hosts/);
+
+    for (const command of ['upkeep', 'cert issue client job', 'status']) {
+      const { stderr } = await ann.quorate(...command.split(' '));
+      t.regex(stderr, /new fingerprint.*quorate pull/, command);
+      t.notRegex(stderr, /--replace-ca/, command);
+    }
+    await t.throwsAsync(runTimer, { message: /signing key was replaced/ });
+    await sendFingerprint(bob, ann);
+    await runTimer();
+
+    // A replacement host has neither the backups nor the state of its predecessor.
+    await runHostTimer();
+    const lastBackup = async () => JSON.parse((await ann.quorate('status', '--json')).stdout).lastBackup;
+    const before = await lastBackup();
+    t.truthy(before);
+    await host.run('rm /var/backups/quorate/*.db /var/lib/quorate-upkeep/state.json');
+    await runHostTimer();
+    t.is(await lastBackup(), before);
+
+    // Without a rotation, the recipients are the only change.
+    await bob.done('pull', '--identity', bob.keyFile);
+    await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(ann.entry, leaver.entry));
+    await bob.done('apply', '--yes');
+    t.deepEqual(await readersOfNextBackup(), [false, true]);
+  },
+);

@@ -1,0 +1,83 @@
+import type { ExecutionContext } from 'ava';
+import { defaultEtcdVersion } from '../../wizard/engine/etcd-versions.js';
+import type { EngineName } from '../../wizard/plan/plan.js';
+import { temporaryFolder } from '../certificates.js';
+import { choose } from '../wizard/cli/commands/tmux.js';
+import { writeEtcdMirror } from '../wizard/program/etcd-mirror.js';
+import { bootServers } from './servers.js';
+import {
+  giveKey,
+  installQuorate,
+  keyPassphrase,
+  openShell,
+  type Shell,
+  serveOnNetwork,
+  slowMs,
+} from './workstation.js';
+
+/** Answers ssh's question for the key's passphrase, once for each server. */
+export async function typePassphrases(shell: Shell, count: number): Promise<void> {
+  for (let at = 1; at <= count; at += 1)
+    await shell.reply(new RegExp(`(?:Enter passphrase for key \\S+\\s*){${at}}`), keyPassphrase);
+}
+
+/** Answers ssh's questions at the first login to a host. */
+export async function acceptHost(shell: Shell, host: string, hasPassphrase = true): Promise<void> {
+  await shell.reply(new RegExp(`host '${host} [^?]*\\?`), 'yes');
+  if (hasPassphrase) await shell.reply(/known hosts\.\s*Enter passphrase for key \S+/, keyPassphrase);
+}
+
+/** From `quorate` to a put by an invited colleague: unknown host keys, no root login, and a key with a passphrase. */
+export async function wizardJourney(t: ExecutionContext, engine: EngineName): Promise<void> {
+  t.timeout(600_000);
+  const booted = await bootServers(t, 4);
+  const [h1, h2, h3, laptop] = booted.servers;
+  await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], keyPassphrase)]);
+  await laptop.run(`printf 'Host db3\\n  HostName ${h3.address}\\n' >/home/admin/.ssh/config`);
+  if (engine === 'etcd') {
+    const mirror = await temporaryFolder(t);
+    writeEtcdMirror(mirror, defaultEtcdVersion);
+    await serveOnNetwork(t, booted, 'python3', '-u', '-m', 'http.server', '--directory', mirror, '80');
+  }
+  const shell = openShell(t, booted, laptop);
+  await shell.start('QUORATE_ETCD_MIRROR=http://10.78.0.1 quorate');
+  await choose(shell, 'Where will', 'on servers with systemd');
+  await choose(shell, 'Engine', engine);
+  await shell.reply(/after ssh:/, `admin@${h1.address}, admin@fd78::12 db3`);
+  for (const host of [h1.address, 'fd78::12', h3.address]) await acceptHost(shell, host);
+  // An impatient Enter during the checks answers nothing.
+  await shell.shows(/ok +db3/, slowMs);
+  shell.press('Enter');
+  await choose(shell, 'What will use it', 'my own applications', slowMs);
+  await choose(shell, 'How long', 'five years');
+  await choose(shell, 'Install it now', 'Install');
+  const screen = await shell.ends();
+  t.regex(screen, /demo is running as \S+, with mutual TLS and access control/);
+  t.notRegex(screen, /renewal is automatic/);
+  const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
+  const [, day = ''] = /=(\S+)/.exec(end) ?? [];
+  t.true(screen.includes(`The first expires on ${day}.`), screen);
+  t.true(Date.parse(day) - Date.now() > 4 * 365 * 86_400_000);
+  const [, connect = ''] = /\nConnect\n(.*\n.*)\n/.exec(screen) ?? [];
+  t.regex(await shell.run(`(${connect.replace('\n', '; ')})`), /^OK$/m);
+
+  await shell.start('quorate invite ann');
+  await typePassphrases(shell, 3);
+  await choose(shell, 'Role of ann', 'app-writer');
+  await shell.reply(/on\s+m1\?\s+\(Y\/n\)/, '');
+  const invitation = await shell.ends();
+  const [, link, code = ''] = /(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(invitation) ?? [];
+
+  await laptop.run('useradd -m ann && cp -r /root/.ssh /home/ann/ && chown -R ann: /home/ann');
+  const colleague = openShell(t, booted, laptop, 'ann');
+  await colleague.start(`quorate join '${link}'`);
+  await colleague.reply(/Enter the code[^✔]*/, code.slice(1));
+  await colleague.reply(/warning: [^?]*\? Enter the code[^✔]*/, code);
+  await colleague.ends();
+  t.regex(await colleague.run('cd ann && . ./ann.env && etcdctl put /app/ann 1'), /^OK$/m);
+
+  await h1.run('systemctl stop quorate-portal');
+  const status = await shell.run('quorate status');
+  t.regex(status, /warning: certificates: renewal is not scheduled/);
+  t.regex(status, /warning: the portal: it does not respond/);
+}

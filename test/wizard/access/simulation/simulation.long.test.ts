@@ -1,0 +1,7 @@
+import test from 'ava';
+import { simulation } from './seeds.js';
+
+const first = Number(process.env.ACCESS_SEED ?? 1_000_000);
+
+// In parts, so that none exceeds AVA's timeout.
+for (let part = 0; part < 20; part++) test.serial(simulation, first + part * 5_000, 5_000);

@@ -1,0 +1,12 @@
+import test from 'ava';
+import { runHistory } from './history.js';
+import { simulation } from './seeds.js';
+
+test(simulation, 1, 1000);
+
+const regressions = {
+  "a removed user's end date does not apply to the next user of the name": 1_014_570,
+  'a role stays removed although a clock that is ahead has recorded a grant of it': 1_021_199,
+};
+
+for (const [title, seed] of Object.entries(regressions)) test(title, (t) => t.notThrows(() => runHistory(seed)));

@@ -1,0 +1,56 @@
+import assert from 'node:assert';
+import type { AccessHistory } from '../../../../wizard/access/history/events.js';
+import type { Permission } from '../../../../wizard/access/rights.js';
+import type { AccessStep } from '../../../../wizard/access/steps.js';
+import type { UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
+import type { PortalUser } from '../../../../wizard/portal/records/people.js';
+import { noRevocations, type Revocations } from '../../../../wizard/portal/records/revocations.js';
+
+/** A cluster's users and roles, and Quorate's keys in it. Values are replaced and never changed, so a snapshot is a shallow copy. */
+export class FakeStore {
+  users = new Map<string, readonly string[]>([['root', ['root']]]);
+  roles = new Map<string, readonly Permission[]>([['root', []]]);
+  records = new Map<string, PortalUser>();
+  history: AccessHistory = [];
+  revocations: Revocations = noRevocations;
+  endDates: AccessHistory = [];
+
+  snapshot(): FakeStore {
+    const maps = { users: new Map(this.users), roles: new Map(this.roles), records: new Map(this.records) };
+    return Object.assign(new FakeStore(), this, maps);
+  }
+
+  /** `etcdctl del --prefix /` */
+  deleteKeys(): void {
+    Object.assign(this, { records: new Map(), history: [], revocations: noRevocations, endDates: [] });
+  }
+
+  read(): UsersAndRoles {
+    const people = new Map([...this.records.keys()].map((name) => [name, this.users.get(name) ?? []]));
+    return { users: new Map(this.users), roles: new Map(this.roles), people };
+  }
+
+  take(step: AccessStep): void {
+    const without = (user: string, role: string) => (this.users.get(user) ?? []).filter((each) => each !== role);
+    switch (step.does) {
+      case 'add-user':
+        return void this.users.set(step.user, this.users.get(step.user) ?? []);
+      case 'delete-user':
+        return void this.users.delete(step.user);
+      case 'give-role':
+        assert(this.users.has(step.user) && this.roles.has(step.role), 'a missing user or role was granted');
+        return void this.users.set(step.user, [...without(step.user, step.role), step.role].sort());
+      case 'take-role':
+        return void this.users.set(step.user, without(step.user, step.role));
+      case 'add-role':
+        return void this.roles.set(step.role, []);
+      case 'delete-role':
+        for (const user of this.users.keys()) this.users.set(user, without(user, step.role));
+        return void this.roles.delete(step.role);
+      default: {
+        const others = (this.roles.get(step.role) ?? []).filter(({ key }) => key !== step.permission.key);
+        this.roles.set(step.role, step.does === 'grant' ? [...others, step.permission] : others);
+      }
+    }
+  }
+}

@@ -1,0 +1,108 @@
+import { browserWindow } from '../../chromium.js';
+import { judge } from '../../judges.js';
+import { inKit, shell } from '../../shell.js';
+import { runHere } from '../cli/commands/quorate.js';
+import { eventually } from '../run/cluster.js';
+import { portalHere } from './here.js';
+import { done, fails, joined, jsonOf, type Kit, renews, signedIn, snapshotOf } from './kits.js';
+import { runningProvider } from './provider.js';
+import { signInAtPortal } from './sign-in/pages.js';
+
+const requests = { roles: ['writer', 'root'] };
+
+const isRoot = async ({ folder, name }: Kit): Promise<boolean> =>
+  !(await inKit(folder, name, 'etcdctl put /other 1')).failed;
+
+judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
+  'in a browser, a user of single sign-on requests a role, gets it, and loses it at the end date',
+  async (t) => {
+    t.timeout(240_000);
+    const { directory, signIn } = await runningProvider(t, false);
+    const settings = { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS };
+    const here = await portalHere(t, { requests, signIn: settings }, { engine: 'etcd' });
+    const { cluster, url, portal, clock } = here;
+    await signIn.start(`${url}/sign-in/callback`);
+    directory.set('ann', { groups: ['dev'] });
+    const ann = await signedIn(t, here, 'ann');
+    const window = await browserWindow(t);
+    const [page, admin] = [await window.newPage(), await window.newPage()];
+    const today = new Date(Date.now() + 600_000).toISOString().slice(0, 10);
+
+    await signInAtPortal(page, here, 'ann');
+    await page.getByText('Request another role').click();
+    await page.getByLabel('What do you need it for?').fill('incident 17');
+    await page.getByRole('button', { name: 'Send request' }).click();
+    await page.getByRole('alert').getByText('ann has the role writer already').waitFor();
+    await page.getByLabel('Role', { exact: true }).selectOption('root');
+    await page.getByLabel('Last day of access').fill(today);
+    await page.getByRole('button', { name: 'Send request' }).click();
+    await page.getByRole('heading', { name: 'Your request was sent' }).waitFor();
+    t.false(await isRoot(ann));
+
+    await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
+    await admin.getByText('ann is a user, and has signed in for the request').waitFor();
+    await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
+    await admin.getByRole('cell', { name: /root requested, until / }).waitFor();
+    t.true(await isRoot(ann));
+    t.regex((await shell(`sh ${ann.folder}/renew.sh`)).stderr, /the role root ends at .* 00:00 UTC/);
+    t.true(await isRoot(ann), 'the check with the provider keeps a requested role');
+
+    const connection = await portal.connection();
+    // The cluster's clock is not ahead, so the portal keeps the connection that it has.
+    portal.connection = async () => connection;
+    clock.aheadMs = 25 * 3_600_000;
+    await eventually('the role has expired', async () => ((await isRoot(ann)) ? undefined : true));
+    clock.aheadMs = 0;
+    await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
+    await admin.getByRole('link', { name: 'History' }).click();
+    await admin.getByRole('cell', { name: 'role root expired' }).waitFor();
+    t.is((await inKit(ann.folder, 'ann', 'etcdctl put /app/x 1')).stdout, 'OK\n');
+  },
+);
+
+judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role with their kit', async (t) => {
+  t.timeout(240_000);
+  const here = await portalHere(t, { requests });
+  const { cluster } = here;
+  const ann = await joined(t, here, 'ann');
+  const request = ({ folder }: Kit, role: string, ...more: string[]) =>
+    runHere(['user', 'request', folder, '--role', role, '--reason', 'on call', ...more]);
+  const restore = await snapshotOf(t, cluster);
+  t.regex((await request(ann, 'other')).stderr, /this role can't be requested: choose one of writer, root/);
+  t.regex(
+    (await request({ name: 'app', folder: cluster.at('users/app') }, 'root')).stderr,
+    /not a client kit from a portal/,
+  );
+  t.is((await request(ann, 'root', '--until', '8h')).code, 0);
+  t.regex((await request(ann, 'root')).stderr, /already waiting/);
+  t.like((await jsonOf(t, cluster, 'access', 'requests')).requests, [{ name: 'ann', roles: ['root'], proof: 'kit' }]);
+  t.false(await isRoot(ann));
+
+  t.regex(await done(t, cluster, 'user', 'approve', 'ann'), /approved: ann has the role root until /);
+  await done(t, cluster, 'access', 'apply', '--prune');
+  await restore();
+  t.true(await isRoot(ann));
+  t.regex((await cluster.run(['user', 'list'])).stdout, /^ann +writer, root \(requested, until [\d :-]+\) +portal/m);
+  t.notRegex(await done(t, cluster, 'status'), /pending/);
+  await done(t, cluster, 'user', 'revoke', 'ann', 'root');
+  await restore();
+  t.false(await isRoot(ann));
+
+  await done(t, cluster, 'user', 'revoke', 'ann', 'writer');
+  t.regex((await runHere(['user', 'renew', ann.folder])).stderr, /you have no role any more/);
+  await done(t, cluster, 'user', 'grant', 'ann', 'writer');
+  t.true(await renews(ann));
+  t.regex(
+    await done(t, cluster, 'invite', 'ann', '--role', 'writer'),
+    /ann is a user already, and these devices have the same roles/,
+  );
+
+  const bob = await joined(t, here, 'bob', 'root');
+  t.is((await request(bob, 'writer')).code, 0);
+  const asBob = `curl -sk --cert ${bob.folder}/${bob.name}.crt --key ${bob.folder}/${bob.name}.key ${here.url}/people`;
+  const [, id] = /<article[\s\S]*?name="id" value="([^"]+)"/.exec((await shell(asBob)).stdout) ?? [];
+  t.regex((await shell(`${asBob} -d id=${id}`)).stdout, /can't approve their own request/);
+  await done(t, cluster, 'user', 'remove', bob.name, '--yes');
+  t.regex(await fails(t, cluster, 'user', 'approve', bob.name), /no request or key/);
+  t.regex((await request(bob, 'writer')).stderr, /was revoked/);
+});

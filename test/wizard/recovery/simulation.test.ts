@@ -1,0 +1,4 @@
+import test from 'ava';
+import { simulation } from './seeds.js';
+
+test(simulation, 1, 2000);
