@@ -126,6 +126,7 @@ export type { Certificate } from './x509/certificate.js';
 export {
   type AuthorityChain,
   dayMs,
+  haveSameKey,
   intermediatesOf,
   isKeyPair,
   isRoot,

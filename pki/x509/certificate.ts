@@ -167,6 +167,12 @@ export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certific
   return own !== undefined && publicKeyDer(own).equals(publicKeyDer(key));
 }
 
+/** Whether two certificates are for the same public key. */
+export function haveSameKey(one: Pick<Certificate, 'pem'>, other: Pick<Certificate, 'pem'>): boolean {
+  const key = publicKeyOf(one);
+  return key !== undefined && keyMatchesCertificate(key, other);
+}
+
 /** Whether two PEM texts are a certificate and its unencrypted private key. False if either can't be parsed. */
 export function isKeyPair(certificatePem: string, keyPem: string): boolean {
   try {

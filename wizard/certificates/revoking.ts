@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Authority, type Ledger, type LedgerEntry, renewRevocationList, stateOf } from '#pki';
+import { type Authority, haveSameKey, type Ledger, type LedgerEntry, renewRevocationList, stateOf } from '#pki';
 import { copyCrl } from '../artifacts/kinds/files.js';
 import { readMemberCrl } from '../artifacts/member-trust.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
@@ -155,16 +155,13 @@ export function findSameKeyCertificates(
   entry: LedgerEntry,
   now: Date,
 ): readonly LedgerEntry[] {
-  const keyOf = ({ serial }: LedgerEntry) => {
-    const pem = findCertificatePem(ledgers, serial);
-    return pem === undefined ? undefined : new X509Certificate(pem).publicKey;
-  };
   const others = ledgers.filter((ledger) => ledger.find(entry.serial) === undefined);
-  const key = others.length === 0 ? undefined : keyOf(entry);
-  if (key === undefined) return [];
-  return [...selectFromLedgers(others, { now, subject: entry.subject })].filter(
-    (other) => stateOf(other, now) === 'issued' && keyOf(other)?.equals(key) === true,
-  );
+  const own = others.length === 0 ? undefined : findCertificatePem(ledgers, entry.serial);
+  if (own === undefined) return [];
+  return [...selectFromLedgers(others, { now, subject: entry.subject })].filter((other) => {
+    const pem = stateOf(other, now) === 'issued' ? findCertificatePem(ledgers, other.serial) : undefined;
+    return pem !== undefined && haveSameKey({ pem: own }, { pem });
+  });
 }
 
 /**

@@ -1,19 +1,16 @@
 // The CA of an adopted cluster. With any other CA in DIR, commands and backups could no longer connect.
 
-import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, type Certificate, parseCertificates, pathExists, readCertificates } from '#pki';
+import { authorityFiles, type Certificate, haveSameKey, parseCertificates, pathExists, readCertificates } from '#pki';
 import { WizardError } from '../errors.js';
 import { quoteValue } from '../shown.js';
 import { adminFiles, adoptedFiles } from './admin-files.js';
 import { isAdopted } from './adoption.js';
 import { pkiFolder } from './layout.js';
 
-const keyOf = ({ pem }: Certificate) => new X509Certificate(pem).publicKey;
-
 /** Compares keys: every kubeadm cluster names its CA etcd-ca, and a renewed CA certificate keeps its key. */
 const haveCommonCa = (some: readonly Certificate[], others: readonly Certificate[]): boolean =>
-  some.some((one) => others.some((other) => keyOf(one).equals(keyOf(other))));
+  some.some((one) => others.some((other) => haveSameKey(one, other)));
 
 async function readFirstPresent(dir: string, files: readonly string[]) {
   for (const path of files.map((file) => join(dir, file)))

@@ -1,6 +1,5 @@
-import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, dayMs, isSignedBy, type Ledger, type LedgerEntry, readCertificate } from '#pki';
+import { authorityFiles, dayMs, haveSameKey, isSignedBy, type Ledger, type LedgerEntry, readCertificate } from '#pki';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { outgoingCaFolders, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
@@ -27,7 +26,7 @@ export async function findUnreplacedCertificates(plan: Plan, dir: string, now: D
         // A user may have further certificates, for keys that are not in the client kit.
         const needsSameKey = !keysChange && kitUsersOf(plan).some(({ name }) => name === entry.subject);
         return !successorsOf(entry, current, now).some(
-          ({ serial }) => !needsSameKey || haveSameKey(pem, current.certificateOf(serial)),
+          ({ serial }) => !needsSameKey || mayHaveSameKey(pem, current.certificateOf(serial)),
         );
       });
     found.push(
@@ -43,10 +42,8 @@ const successorsOf = ({ subject, profile, names }: LedgerEntry, ledger: Ledger, 
   );
 
 /** Early versions kept no copy of a certificate; its key is then taken to be the same. */
-const haveSameKey = (one: string | undefined, other: string | undefined): boolean =>
-  one === undefined ||
-  other === undefined ||
-  new X509Certificate(one).publicKey.equals(new X509Certificate(other).publicKey);
+const mayHaveSameKey = (one: string | undefined, other: string | undefined): boolean =>
+  one === undefined || other === undefined || haveSameKey({ pem: one }, { pem: other });
 
 const isAuthority = ({ profile }: LedgerEntry): boolean => profile === 'root' || profile === 'intermediate';
 

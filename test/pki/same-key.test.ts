@@ -1,0 +1,17 @@
+import { createPrivateKey } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { haveSameKey } from '../../pki/index.js';
+import { temporaryFolder, testAuthority } from '../certificates.js';
+import { opensslFiles } from '../hand-made-etcd.js';
+import { judge } from '../judges.js';
+
+judge('openssl').test('a key can still be loaded after keys of different types were compared', async (t) => {
+  const folder = await temporaryFolder(t);
+  await opensslFiles(folder, {});
+  const rsa = { pem: await readFile(join(folder, 'ca.crt'), 'utf8') };
+  const ecdsa = await (await testAuthority(t)).client('ann');
+  t.true(haveSameKey(rsa, rsa));
+  t.false(haveSameKey(rsa, { pem: ecdsa.cert }));
+  t.is(createPrivateKey(ecdsa.key).asymmetricKeyType, 'ec');
+});
