@@ -165,9 +165,8 @@ function recordOf(user: ResolvedUser, held: readonly string[] | undefined, conte
   const record = user.record ?? (claim.account === undefined ? undefined : newPortalUser(name, claim, claim.account));
   if (record === undefined || (held === undefined && user.record === undefined)) return stored;
   // A role that could not be granted keeps the record behind the log.
-  const roles = recordedRoles(user, exists, facts.now).filter(
-    (role) => !isCatchingUp(user, facts) || held?.includes(role),
-  );
+  const isRolledBack = isCatchingUp(user, facts) || filter.level === 'restored';
+  const roles = recordedRoles(user, exists, facts.now).filter((role) => !isRolledBack || held?.includes(role));
   if (claim.owner === 'request' || !(isBehind || filter.level === 'restored')) return { ...record, roles };
   const { groups: _, ...withoutGroups } = record;
   return { ...withoutGroups, roles, isStale: true };
