@@ -1,4 +1,5 @@
-import { addRole, operations } from './operations.js';
+import { addRole } from './operations/roles.js';
+import { operations } from './operations.js';
 import { World } from './world.js';
 
 const steps = 30;
