@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { CsvError, parse } from 'csv-parse/sync';
 import { decodeText, readBytes } from '#pki';
 import { WizardError } from '../errors.js';
+import { didYouMean } from '../nearest.js';
 import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
 import { quoteValue } from '../shown.js';
@@ -117,6 +118,21 @@ function readTable(text: string): Table {
   return { columns, rows, ignored };
 }
 
+export interface ReadInviteesOptions {
+  /** For empty cells. */
+  readonly defaults: Omit<Invitee, 'name'>;
+  readonly knownRoles: readonly string[];
+  readonly now: Date;
+  /** Receives what is ignored. */
+  warn(text: string): void;
+}
+
+function unknownRoleMistake(roles: readonly string[], knownRoles: readonly string[]): string | undefined {
+  const unknown = roles.find((role) => !knownRoles.includes(role));
+  if (unknown === undefined) return undefined;
+  return `the plan has no role ${quoteValue(unknown)}; ${didYouMean(unknown, knownRoles) ?? 'quorate role list shows its roles'}`;
+}
+
 function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {
   if (earlier.has(name)) return `${name} is listed twice`;
   const finding = userNameRule(name);
@@ -126,16 +142,10 @@ function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: 
   return parseExpiry(until) <= now.getTime() ? `${until} is in the past` : undefined;
 }
 
-/**
- * @param defaults for empty cells
- * @param warn receives what is ignored
- * @throws WizardError `files-refused` listing all problems · PkiError if it can't be read
- */
+/** @throws WizardError `files-refused` listing all problems · PkiError if it can't be read */
 export async function readInvitees(
   path: string,
-  defaults: Omit<Invitee, 'name'>,
-  now: Date,
-  warn: (text: string) => void,
+  { defaults, knownRoles, now, warn }: ReadInviteesOptions,
 ): Promise<readonly Invitee[]> {
   const refused = (what: string, hint = formatHint): WizardError =>
     new WizardError('files-refused', `${path} ${what}`, { path, hint });
@@ -162,7 +172,7 @@ export async function readInvitees(
       roles: roles.length > 0 ? roles : defaults.roles,
       until: record[columns.until] || defaults.until,
     };
-    const mistake = mistakeOf(invitee, names, now);
+    const mistake = mistakeOf(invitee, names, now) ?? unknownRoleMistake(roles, knownRoles);
     if (mistake !== undefined) mistakes.push(`  line ${info.lines}: ${mistake}`);
     names.add(invitee.name);
     return invitee;

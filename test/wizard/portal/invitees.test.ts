@@ -8,7 +8,12 @@ import { temporaryFolder } from '../apply/folder.js';
 function read(t: ExecutionContext, content: string | Buffer, warnings: string[] = []) {
   const path = join(temporaryFolder(t), 'people.csv');
   writeFileSync(path, content);
-  return readInvitees(path, { roles: ['default'] }, new Date('2030-01-01'), (text) => warnings.push(text));
+  return readInvitees(path, {
+    defaults: { roles: ['default'] },
+    knownRoles: ['a', 'b', 'writer'],
+    now: new Date('2030-01-01'),
+    warn: (text) => warnings.push(text),
+  });
 }
 
 const plain = 'name,role,until\njürgen,"a, b",2030-01-31\nann,,\n';
@@ -58,6 +63,9 @@ test('all mistakes in a file are reported with their lines', async (t) => {
   const message =
     /line 2: .*not a valid user name\n.*line 4: ann is listed twice\n.*line 5: .*YYYY-MM-DD\n.*line 6: .*past/;
   await t.throwsAsync(read(t, 'name,until\n=cmd()\nann\nann\nbob,1/2/2030\ncy,2029-01-01\n'), { message });
+  await t.throwsAsync(read(t, 'name,role\nann,a\nbob,Writer\n'), {
+    message: /line 3: the plan has no role "Writer".*writer/,
+  });
   await t.throwsAsync(read(t, 'name,role\n'), { message: /lists no users/ });
   await t.throwsAsync(read(t, 'name\n"ann\n'), { message: /not valid CSV/ });
   await t.throwsAsync(read(t, Buffer.from('504b030414000000', 'hex')), { message: /is a workbook/ });

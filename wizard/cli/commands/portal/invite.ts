@@ -4,7 +4,7 @@ import { toCsv } from '../../../access/history/csv.js';
 import { startPortalWords } from '../../../operations/service-findings.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
 import { ownersOutsidePlan } from '../../../operations/users/name-owner.js';
-import { type Plan, usersOf } from '../../../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
 import {
   addPortal,
@@ -32,11 +32,15 @@ import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 
 /** @throws WizardError `usage`, `files-refused` */
-async function inviteesOf({ terminal }: Context, given: Options, now: Date): Promise<readonly Invitee[]> {
+async function inviteesOf(context: Context, given: Options, now: Date): Promise<readonly Invitee[]> {
   const { name, from, role: roles = [] } = given;
   const defaults = { roles, until: parseUntilOption(given, now) };
-  if (from !== undefined && name === undefined)
-    return readInvitees(resolve(from), defaults, now, (text) => terminal.warn(text));
+  if (from !== undefined && name === undefined) {
+    await requirePlanFile(context);
+    const { access } = await previewPlanEdit(context.dir, (text) => text);
+    const knownRoles = [rootUserAndRole, ...access.roles.map((role) => role.name)];
+    return readInvitees(resolve(from), { defaults, knownRoles, now, warn: (text) => context.terminal.warn(text) });
+  }
   if (from === undefined && name !== undefined) return [{ name, ...defaults }];
   throw usageError(
     'name one user, or a file with several',
