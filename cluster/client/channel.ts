@@ -37,6 +37,8 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.use_local_subchannel_pool': 1,
+  // Nothing reads these statistics, which every call would update.
+  'grpc.enable_channelz': 0,
   // grpc-js reads different proxy variables than etcdctl, and would use a proxy even for members on this machine.
   'grpc.enable_http_proxy': 0,
   'grpc.default_authority': target(endpoint),
