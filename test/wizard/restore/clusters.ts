@@ -29,17 +29,19 @@ export const etcdctlWith =
       ({ stdout, stderr }: { stdout: string; stderr: string }) => stdout + stderr,
     );
 
-/** A client of the first member, with a copy of the user's kit. */
-export function etcdctlAs(cluster: TestCluster, user: string): Etcdctl {
+/** The flags of etcdctl for the first member, with a copy of the user's kit. */
+export function kitFlags(cluster: TestCluster, user: string): readonly string[] {
   const kit = mkdtempSync(cluster.at('../kit-'));
   cpSync(cluster.at(`users/${user}`), kit, { recursive: true });
-  return etcdctlWith([
+  return [
     `--endpoints=https://127.0.0.1:${cluster.members[0]?.clientPort}`,
     `--cacert=${join(kit, 'ca.crt')}`,
     `--cert=${join(kit, `${user}.crt`)}`,
     `--key=${join(kit, `${user}.key`)}`,
-  ]);
+  ];
 }
+
+export const etcdctlAs = (cluster: TestCluster, user: string): Etcdctl => etcdctlWith(kitFlags(cluster, user));
 
 /** Stops the members and moves their data away, as the manual says before a restore. */
 export async function discardData(t: ExecutionContext, cluster: TestCluster): Promise<void> {

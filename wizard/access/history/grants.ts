@@ -67,13 +67,3 @@ export const isOverdue = ({ until, to }: RoleGrant, now: Date): boolean =>
 /** Whether the user had the role at any time from `start` up to, but not including, `end`. */
 export const wasHeldDuring = ({ from, to }: RoleGrant, start: number, end: number): boolean =>
   Date.parse(from) < end && (to === undefined || Date.parse(to) > start);
-
-/** The users who got access by a request, with its approval. One who was removed or added to the plan since is not among them. */
-export function approvedUsers(history: AccessHistory): ReadonlyMap<string, AccessEvent> {
-  const approvals = new Map<string, AccessEvent>();
-  for (const event of history) {
-    if (event.kind === 'approved' && event.role !== undefined) approvals.set(event.user, event);
-    else if (event.kind === 'removed' || event.source === 'plan') approvals.delete(event.user);
-  }
-  return approvals;
-}

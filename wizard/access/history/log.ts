@@ -21,6 +21,8 @@ export interface LoggedUser {
   readonly open: readonly RoleGrant[];
   /** The roles that the user had, and no longer has, with the source of the last grant. */
   readonly ended: ReadonlyMap<string, string>;
+  /** When the last of those ended. */
+  readonly lostRoleAt?: string;
 }
 
 export interface AccessLog {
@@ -45,6 +47,7 @@ interface Draft {
   mergedClaim: Claim | undefined;
   readonly open: RoleGrant[];
   readonly ended: Map<string, string>;
+  lostRoleAt?: string;
 }
 
 function summarize(history: AccessHistory): AccessLog {
@@ -63,11 +66,16 @@ function summarize(history: AccessHistory): AccessLog {
     user.claim = claim;
     users.set(event.user, user);
   }
-  for (const grant of grantsFromHistory(history)) {
+  const grants = grantsFromHistory(history);
+  for (const grant of grants) {
     const user = users.get(grant.user);
     user?.ended.delete(grant.role);
     if (grant.to === undefined) user?.open.push(grant);
     else user?.ended.set(grant.role, grant.source);
+  }
+  for (const { user: name, role, to = '' } of grants) {
+    const user = users.get(name);
+    if (user?.ended.has(role) && to > (user.lostRoleAt ?? '')) user.lostRoleAt = to;
   }
   return { users, removedRoles };
 }
@@ -79,3 +87,9 @@ export function accessLog(history: AccessHistory): AccessLog {
   summaries.set(history, log);
   return log;
 }
+
+/** The users who got access by a request. One who was removed or added to the plan since is not among them. */
+export const approvedUsers = (history: AccessHistory): ReadonlyMap<string, Claim> =>
+  new Map(
+    [...accessLog(history).users].flatMap(([name, { claim }]) => (claim?.owner === 'request' ? [[name, claim]] : [])),
+  );

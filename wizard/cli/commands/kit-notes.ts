@@ -1,4 +1,4 @@
-import { approvedUsers } from '../../access/history/grants.js';
+import { approvedUsers } from '../../access/history/log.js';
 import { invitedUsersOf, type Plan } from '../../plan/plan.js';
 import { readPortalUsers } from '../../portal/records/synchronize.js';
 

@@ -1,7 +1,8 @@
 // A user name has one owner: the plan, single sign-on or an approved request. Two owners would share one user's roles.
 
 import { quoteShellIfNeeded } from '#templates';
-import { activeGrants, approvedUsers } from '../../access/history/grants.js';
+import { activeGrants } from '../../access/history/grants.js';
+import { approvedUsers } from '../../access/history/log.js';
 import { WizardError } from '../../errors.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { isFromAccessRequest } from '../../portal/records/people.js';
@@ -21,7 +22,7 @@ export function ownersOutsidePlan(plan: Plan, view: PortalView): ReadonlyMap<str
       source === 'sign-in' ? { name: user, at: from } : [],
     ),
   ];
-  const approved = [...approvedUsers(history).values()].map(({ user, at }) => ({ name: user, at }));
+  const approved = [...approvedUsers(history)].map(([name, { at }]) => ({ name, at }));
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   const owned = (users: typeof approved, owner: Owner) =>
     users

@@ -4,7 +4,7 @@ import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { byName } from '../../access/desired/facts.js';
 import { isOfPortal } from '../../access/desired/user.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
-import { approvedUsers } from '../../access/history/grants.js';
+import { approvedUsers } from '../../access/history/log.js';
 import { flattenPhases } from '../../access/steps.js';
 import type { AccessOutcome } from '../../access/sync.js';
 import { readPortalFile } from '../../artifacts/portal.js';

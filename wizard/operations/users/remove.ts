@@ -1,6 +1,6 @@
 import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
-import { approvedUsers } from '../../access/history/grants.js';
+import { approvedUsers } from '../../access/history/log.js';
 import { deleteUser } from '../../access/reconcile.js';
 import { readRolePermissions } from '../../access/rights.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';

@@ -1,7 +1,10 @@
 import { computeDrift, readLiveAccess } from '../../../access/drift.js';
+import type { AccessLog } from '../../../access/history/log.js';
 import type { AccessChange } from '../../../access/plan-access.js';
 import { userFindings } from '../../../doctor/access.js';
+import { findOpenWatches } from '../../../operations/users/open-watches.js';
 import type { Plan } from '../../../plan/plan.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { quoteIfNeeded } from '../../../shown.js';
 import type { Context } from '../command.js';
 
@@ -17,14 +20,28 @@ export async function readPendingAccessChanges({ dir, signal }: Context, plan: P
   return 'unknown' in drift ? [] : drift.changes.filter(isPending);
 }
 
+async function warnOfPendingRestart(context: Context, plan: Plan, log: AccessLog): Promise<void> {
+  const open = await findOpenWatches(plan, context, log);
+  if (open === undefined) return;
+  const { terminal, dir, flag } = context;
+  const more = open.users.length > maxShown ? ` and ${open.users.length - maxShown} more` : '';
+  const users = open.users.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
+  const command = (await runtimeFor(plan).driver.isDeployed(dir)) ? `: quorate deploy --restart${flag}` : '';
+  terminal.warn(
+    `${users} lost a role, but etcd keeps serving watches that were open then. To close them, restart ${open.members.join(', ')}${command}`,
+  );
+}
+
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
-export async function printPendingAccess({ terminal, dir, flag, signal }: Context, plan: Plan): Promise<void> {
+export async function printPendingAccess(context: Context, plan: Plan): Promise<void> {
+  const { terminal, dir, flag, signal } = context;
   const live = await readLiveAccess(plan, dir, signal);
   const drift = computeDrift(live);
   if ('unknown' in live || 'unknown' in drift) return;
   const doubts = userFindings(live.facts);
   for (const { where, what, hint } of doubts.slice(0, maxShown)) terminal.warn(`${where}: ${what}; ${hint}`);
   if (doubts.length > maxShown) terminal.say(`  and ${doubts.length - maxShown} more: quorate doctor${flag}`);
+  await warnOfPendingRestart(context, plan, live.facts.log);
   if (!drift.authIsOn)
     terminal.warn(`auth is disabled, so permissions have no effect: quorate bootstrap${flag} enables it`);
   const pending = drift.changes.filter(isPending);
