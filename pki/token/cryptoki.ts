@@ -119,7 +119,8 @@ async function loadPackage(): Promise<new () => Cryptoki> {
     const { PKCS11, default: whole } = await import(name);
     return PKCS11 ?? whole.PKCS11;
   } catch (cause) {
-    const hint = 'install a C++ compiler, make and Python, then run npm rebuild pkcs11js';
+    const hint =
+      'install a C++ compiler, make and Python, then install Quorate again: npm install --global --allow-scripts=pkcs11js PACKAGE, or npm ci in a clone';
     throw new PkiError('token-failed', 'keys on tokens need the package pkcs11js, which is not installed', {
       hint,
       cause,
