@@ -25,13 +25,14 @@ export interface StatefulSet {
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly tolerations?: readonly object[];
     readonly priorityClassName?: string;
+    readonly runAsUser?: number | 'auto';
   };
 }
 
 type Named = Pick<StatefulSet, 'name' | 'namespace'>;
 
 /** The non-root UID of distroless images, also used by Quorate's image. */
-const user = 65_532;
+const defaultUser = 65_532;
 
 const labelsOf = (name: string) => ({ 'app.kubernetes.io/name': 'quorate', 'app.kubernetes.io/instance': name });
 
@@ -63,15 +64,14 @@ function containerOf(set: StatefulSet): object {
 
 function podOf(set: StatefulSet): object {
   const otherNodes = { labelSelector: { matchLabels: labelsOf(set.name) }, topologyKey: 'kubernetes.io/hostname' };
+  const { runAsUser: user = defaultUser } = set.pod;
   return {
     automountServiceAccountToken: false,
     // A Service named etcd would set ETCD_* variables.
     enableServiceLinks: false,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: user,
-      runAsGroup: user,
-      fsGroup: user,
+      ...(user !== 'auto' && { runAsUser: user, runAsGroup: user, fsGroup: user }),
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },

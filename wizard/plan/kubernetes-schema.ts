@@ -43,6 +43,19 @@ export const kubernetesSchema = z.strictObject({
   nodeSelector: z.record(labelKey, labelValue).exactOptional(),
   tolerations: z.array(tolerationSchema).max(100).exactOptional(),
   priorityClassName: objectName.exactOptional(),
+  /** The pods' user and group ID. `auto` omits them, for platforms that assign their own, such as OpenShift. */
+  runAsUser: z
+    .union(
+      [
+        z
+          .int()
+          .min(1)
+          .max(2 ** 31 - 1),
+        z.literal('auto'),
+      ],
+      'must be a user ID or auto',
+    )
+    .exactOptional(),
 });
 
 /** For `run: external`: the folders of kubeadm on the members' hosts. */

@@ -93,6 +93,13 @@ test('pods get the pull secrets and the scheduling settings of the plan', (t) =>
   t.throws(() => planWith('tolerations: [{ effect: Never }]'));
 });
 
+test('the IDs of pods can be chosen, or left to the platform', (t) => {
+  const contextOf = (user: string) => statefulSetOf(`runAsUser: ${user}`).spec.template.spec.securityContext;
+  t.like(contextOf('1000'), { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 });
+  t.deepEqual(Object.keys(contextOf('auto')), ['runAsNonRoot', 'fsGroupChangePolicy', 'seccompProfile']);
+  for (const user of ['0', 'etcd', '1.5']) t.throws(() => planWith(`runAsUser: ${user}`));
+});
+
 test('a changed volume claim, and joining pods without volumes, get a warning', (t) => {
   const installed = [statefulSetOf('')];
   t.deepEqual(volumeWarnings(planWith('storage: 8192Mi', afterReplacement), installed), []);
