@@ -22,6 +22,8 @@ const time = z.iso.datetime();
 const resultSchema = z.object({
   ranAt: time,
   errors: z.array(z.string()),
+  /** What needs attention, but does not fail the task. Absent if there is nothing. */
+  warnings: z.array(z.string()).exactOptional(),
   /** When the current series of failures began. */
   failingSince: time.exactOptional(),
   /** The last time that something was due, and what was done. */

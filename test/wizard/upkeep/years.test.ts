@@ -32,6 +32,7 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
     plan,
     hasFailed: false,
     did: () => {},
+    warn: () => {},
     failed: (error: unknown) => failures.push((error as Error).message),
   };
   const reportedFrom = authorityDays - 90;

@@ -9,6 +9,8 @@ export interface UpkeepJob {
   readonly hasFailed: boolean;
   /** Reports a completed action. */
   did(text: string): void;
+  /** Reports what needs attention, without failing the task. */
+  warn(text: string): void;
   /** Reports a non-fatal failure. To abort the task, throw instead. */
   failed(error: unknown): void;
 }

@@ -1,4 +1,4 @@
-import type { Plan } from '../../plan/plan.js';
+import { hasCluster, type Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 import {
   readUpkeepResults,
@@ -27,6 +27,9 @@ const tasks: Readonly<Record<UpkeepTaskName, UpkeepTask>> = {
   defragmentation: defragmentationTask,
 };
 
+/** For a DIR that has only a CA. */
+const standaloneTasks: readonly UpkeepTaskName[] = ['certificates', 'revocations'];
+
 export interface UpkeepListener {
   did(text: string): void;
   failed(task: UpkeepTaskName, error: unknown): void;
@@ -36,10 +39,11 @@ export interface UpkeepListener {
 export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepListener): Promise<UpkeepResults> {
   const { dir, now, signal } = context;
   let results = await readUpkeepResults(dir);
-  for (const name of upkeepTaskNames) {
+  for (const name of hasCluster(plan) ? upkeepTaskNames : standaloneTasks) {
     const before = results[name];
     const did: string[] = [];
     const errors: string[] = [];
+    const warnings: string[] = [];
     const job: UpkeepJob = {
       context,
       plan,
@@ -47,6 +51,10 @@ export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepLi
       did: (text) => {
         did.push(text);
         listener.did(text);
+      },
+      warn: (text) => {
+        warnings.push(text);
+        context.say(`warning: ${text}`);
       },
       failed: (error) => {
         errors.push(error instanceof Error ? error.message : String(error));
@@ -57,7 +65,8 @@ export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepLi
       signal.throwIfAborted();
       job.failed(error);
     });
-    results = { ...results, [name]: resultOf(formatIsoSeconds(now()), did, errors, before) };
+    const result = resultOf(formatIsoSeconds(now()), did, errors, before);
+    results = { ...results, [name]: { ...result, ...(warnings.length > 0 && { warnings }) } };
     await writeUpkeepResults(dir, results);
   }
   return results;
