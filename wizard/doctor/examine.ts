@@ -12,6 +12,7 @@ import {
 import { observeAccess } from '../access/dir-site.js';
 import { readAccess } from '../access/live.js';
 import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
+import { collectInventory } from '../certificates/inventory/inventory.js';
 import { memberTlsEndpoints, parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import { endpointText } from '../certificates/verify/live.js';
 import type { VerificationResult } from '../certificates/verify/verify.js';
@@ -30,6 +31,7 @@ import { isAuthError, storeErrorHint } from '../store-hints.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { accessDriftFindings, authFindings, userCertificateFindings } from './access.js';
+import { withExpiryFindings } from './expiry.js';
 import {
   checkDiskSpace,
   controlPlaneFindings,
@@ -81,7 +83,11 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
   const begun = await pathExists(join(dir, pkiFolder));
   const drift = await asFarAsReadable(() => driftFindings(plan, dir, flag, now()));
   if (!begun) return dedupeAndSortFindings(drift);
-  const found = await asFarAsReadable(() => inspectOwn(plan, around));
+  const [checked, inventory] = await Promise.all([
+    asFarAsReadable(() => inspectOwn(plan, around)),
+    collectInventory(plan, around),
+  ]);
+  const found = withExpiryFindings(checked, inventory, dir);
   const host = await Promise.all([
     portFindings(plan, dir),
     writablePathFindings(dir),
@@ -91,7 +97,7 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
     upkeepFindings(plan, dir, flag, now()),
     futureBackupFindings(plan, dir, now()),
     adoptedFindings(plan, dir),
-    controlPlaneFindings(plan, dir, flag, now()),
+    controlPlaneFindings(plan, dir, flag),
     pendingChangeFindings(plan, dir, flag),
   ]);
   const all = withoutEchoes([...drift, ...found, ...host.flat()], join(dir, pkiFolder, authorityFiles.certificate));
@@ -113,7 +119,7 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
     futureBackupFindings(plan, dir, now()),
   ]);
   return dedupeAndSortFindings([
-    ...found.flat(),
+    ...withExpiryFindings(found.flat(), await collectInventory(plan, around), dir),
     doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint(dir)),
   ]).map((each) => onDir(each, flag));
 }
@@ -148,7 +154,7 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
       });
     const live = down ? examineStopped(plan, around) : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
-    return [...toDoctorFindings(ofFiles).map(markFixable).map(renewTogether), ...toDoctorFindings(ofServed), ...ofLive];
+    return [...toDoctorFindings(ofFiles).map(markFixable), ...toDoctorFindings(ofServed), ...ofLive];
   });
 }
 
@@ -202,12 +208,6 @@ async function asFarAsReadable(look: () => Promise<DoctorFinding[]>): Promise<Do
 /** Marks problems that apply fixes: missing or wrong certificates, and file modes. */
 const markFixable = (found: DoctorFinding): DoctorFinding =>
   found.code === 'key-exposed' || found.hint?.startsWith('quorate apply') ? { ...found, fixedByApply: true } : found;
-
-/** One command renews all certificates that are due. */
-const renewTogether = (found: DoctorFinding): DoctorFinding =>
-  ['expired', 'expires-soon'].includes(found.code) && found.hint?.startsWith('quorate cert renew ')
-    ? { ...found, hint: 'quorate cert renew' }
-    : found;
 
 async function examineOwn(plan: Plan, around: DoctorContext, ofAccess: OfAccess): Promise<DoctorFinding[]> {
   const { dir } = around;

@@ -2,11 +2,10 @@
 
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { authorityFiles, dayMs, readCertificate, renewalTime } from '#pki';
+import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { type ApplyStep, computePendingChanges } from '../apply/apply.js';
 import { filesBeforeDirMove } from '../artifacts/own-paths.js';
-import { controlPlaneCertificates } from '../certificates/in-use.js';
 import { engineFor } from '../engine/engines.js';
 import type { Plan } from '../plan/plan.js';
 import { clientUrl, serviceName } from '../plan/plan.js';
@@ -63,18 +62,9 @@ export async function pendingChangeFindings(plan: Plan, dir: string, flag: strin
   );
 }
 
-/** Finds API servers whose certificate is about to expire, or that lack the files in DIR/kubeadm. */
-export async function controlPlaneFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {
-  const due = (await controlPlaneCertificates(plan, dir)).flatMap(({ name, where, certificate, hint }) => {
-    if (certificate === undefined || now < renewalTime(certificate)) return [];
-    const what = `the certificate of the ${name} is valid until ${certificate.notAfter.toISOString()}`;
-    return [
-      now < certificate.notAfter
-        ? doctorWarningFinding('expires-soon', where, what, hint)
-        : doctorErrorFinding('expired', where, what, hint),
-    ];
-  });
-  const outdated = (await outdatedControlPlaneHosts(plan, dir)).map((host) =>
+/** Finds API servers that lack the files in DIR/kubeadm. */
+export async function controlPlaneFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
+  return (await outdatedControlPlaneHosts(plan, dir)).map((host) =>
     doctorWarningFinding(
       'control-plane-outdated',
       host,
@@ -82,7 +72,6 @@ export async function controlPlaneFindings(plan: Plan, dir: string, flag: string
       `quorate kubeadm --yes${flag}`,
     ),
   );
-  return [...due, ...outdated];
 }
 
 /** Checks that the ports of stopped members are free. */

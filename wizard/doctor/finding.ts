@@ -117,6 +117,7 @@ const ownReasons = {
   'settings-ignored': 'the setting has no effect, and its default applies',
   'unit-syntax': 'systemd ignores what follows, and starts the member without it',
   'certificates-unseen': 'the certificates may be invalid or about to expire',
+  'expiry-unknown': 'it may expire without a warning',
   'unit-differs': 'the member on this host does not run as planned',
   'port-taken': "the member can't start while another program uses the port",
   'upkeep-absent': 'unless another tool handles upkeep, certificates expire and there are no backups',

@@ -12,24 +12,14 @@ import {
   resolveProfile,
 } from '#pki';
 import { requireCa } from '../artifacts/missing-ca.js';
-import { fetchServedCertificates } from '../certificates/in-use.js';
+import { kubeadmProfiles, readKubeadmFiles } from '../certificates/inventory/foreign.js';
+import { fetchServedCertificates } from '../certificates/inventory/served.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
-import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/ssh/root-shell.js';
+import { openRootShell, writeHostFiles } from '../runtime/ssh/root-shell.js';
 import { withDirAuthority } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
 import type { Workspace } from '../workspace/workspace.js';
-
-/**
- * The profile of each certificate, by its path in kubeadm's folder. A host that only runs etcd may lack the API
- * server's.
- */
-const profiles: Readonly<Record<string, LeafProfile>> = {
-  'etcd/server.crt': 'server',
-  'etcd/peer.crt': 'peer',
-  'etcd/healthcheck-client.crt': 'healthcheck-client',
-  'apiserver-etcd-client.crt': 'apiserver-etcd-client',
-};
 
 export interface RenewedHostCertificate {
   /** `MEMBER/PROFILE` */
@@ -84,14 +74,10 @@ export async function renewKubeadmCertificates(
   assert(folder, 'kubeadm runs the members');
   await requireCa(plan, dir);
   const shell = await openRootShell(plan, member, workspace);
-  const files = await readHostFiles(shell, folder, Object.keys(profiles), signal);
-  if (!files.has('etcd/server.crt'))
-    throw new WizardError('host-unfit', `${member.name}: ${folder}/etcd/server.crt does not exist`, {
-      hint: 'set cluster.kubeadm.pki in the plan',
-    });
+  const files = await readKubeadmFiles(shell, folder, member, signal);
   const issued = await withDirAuthority(workspace, pkiFolder, async (authority) => {
     const made = [];
-    for (const [name, profile] of Object.entries(profiles)) {
+    for (const [name, profile] of Object.entries(kubeadmProfiles)) {
       const pem = files.get(name);
       const where = `${folder}/${name} on ${member.name}`;
       if (pem !== undefined)
@@ -106,7 +92,7 @@ export async function renewKubeadmCertificates(
     signal,
   );
   const verify = async (): Promise<void> => {
-    const served = await fetchServedCertificates(member, '', signal);
+    const served = await fetchServedCertificates(member, signal);
     const old = served.find(
       ({ certificate }) => certificate !== undefined && !issued.some(({ serial }) => serial === certificate.serial),
     );

@@ -1,11 +1,18 @@
 import { join } from 'node:path';
 import { type EtcdClient, formatHexId, type MemberStatus, type RaisedAlarm } from '#cluster';
-import { authorityFiles, daysLeft, inspectKeyPair, PkiError, pathExists, readCertificate, renewalTime } from '#pki';
-import { needsCaImport } from '../artifacts/missing-ca.js';
-import { portalArtifacts } from '../artifacts/portal.js';
-import { readCrlSerials } from '../artifacts/reference.js';
-import { type CertificateInUse, certificatesInUse } from '../certificates/in-use.js';
-import { plannedCertificates } from '../certificates/planned.js';
+import { daysLeft, inspectKeyPair, readCertificate } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import {
+  dueTime,
+  type InventoryEntry,
+  needsRenewal,
+  type Observation,
+  parseValidity,
+  toEntry,
+} from '../certificates/inventory/entry.js';
+import { collectInventory } from '../certificates/inventory/inventory.js';
+import { endpointOfUrl, fetchServed } from '../certificates/inventory/served.js';
+import { unobserved } from '../certificates/inventory/unobserved.js';
 import { mapConcurrent } from '../concurrent.js';
 import type { EngineName, Plan } from '../plan/plan.js';
 import { clientUrl, hasHostUpkeep } from '../plan/plan.js';
@@ -17,8 +24,7 @@ import { responseTimeoutMs } from '../store/health.js';
 import { alarmKinds } from '../store/maintenance.js';
 import { lastBackupTime, readUpkeepReports } from '../store/upkeep-reports.js';
 import { quorateVersions } from '../store/versions.js';
-import { adminFiles } from '../workspace/admin-files.js';
-import { pkiFolder } from '../workspace/layout.js';
+import { issuedFolder, kitsFolder } from '../workspace/layout.js';
 import { readMemberPid } from '../workspace/pid-files.js';
 import { trustBundlePath } from '../workspace/rotation-stage.js';
 import { compareMemberLists } from './members/unplanned.js';
@@ -53,7 +59,7 @@ export interface MemberReport {
   readonly alarms?: readonly RaisedAlarm['kind'][];
 }
 
-export interface CertificateReport {
+export interface CertificateReport extends Partial<Pick<InventoryEntry, 'kind' | 'standing' | 'renewedBy'>> {
   readonly name: string;
   /** A file in DIR, or the endpoint or host that uses it. */
   readonly path: string;
@@ -64,15 +70,15 @@ export interface CertificateReport {
   readonly notAfter?: string;
   /** What else is wrong with it. */
   readonly reason?: string;
-  /** How to renew one that is due and is not in DIR. */
+  /** How to renew one that is due. */
   readonly next?: string;
 }
 
 /** Whether it is due for renewal or has expired. */
-export const isRenewalDue = ({ notBefore, notAfter }: CertificateReport, now: Date): boolean =>
+export const isRenewalDue = ({ kind = 'file', standing, notBefore, notAfter }: CertificateReport, now: Date): boolean =>
   notBefore !== undefined &&
   notAfter !== undefined &&
-  now >= renewalTime({ notBefore: new Date(notBefore), notAfter: new Date(notAfter) });
+  (standing === 'due' || now >= dueTime(kind, parseValidity({ notBefore, notAfter })));
 
 export interface StatusReport {
   readonly cluster: string;
@@ -121,84 +127,82 @@ async function reportMember(
   }
 }
 
-/** The paths of a certificate and its key. The CA's key is not checked. */
-interface CertificateFiles {
-  readonly name: string;
-  /** Relative to DIR. */
-  readonly path: string;
-  readonly key?: string | undefined;
+/** The names in the JSON output. */
+function reportName({ kind, name, where }: InventoryEntry): string {
+  if (kind === 'ca' || kind === 'portal-ca') return name.replace(/(cluster )?CA$/, 'authority');
+  if (kind === 'file' && where.startsWith(kitsFolder)) return `user ${name}`;
+  return name.replace(/^members\/.*\/(?=portal\/)/, '').replaceAll('/', ' ');
 }
 
-const authorityPath = join(pkiFolder, authorityFiles.certificate);
-
-/** Omits the certificates of externally managed members, which do not use them. */
-async function certificateFilesOf(plan: Plan, dir: string): Promise<readonly CertificateFiles[]> {
-  if (await needsCaImport(plan, dir)) return [{ name: 'authority', path: (await adminFiles(dir)).ca }];
-  const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
-  const used = plannedCertificates(plan, '').filter(
-    ({ use, commonName }) => use === 'client' || !foreign.includes(commonName),
-  );
-  const portalCa = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority')?.path;
-  const hasPortalCa = portalCa !== undefined && (await pathExists(join(dir, portalCa)));
-  return [
-    { name: 'authority', path: authorityPath },
-    ...(hasPortalCa ? [{ name: 'portal authority', path: portalCa }] : []),
-    ...used.map(({ name, commonName, certificate: path, key }) => ({
-      name: name === commonName ? `user ${name}` : name.replace('/', ' '),
-      path,
-      key,
-    })),
-  ];
-}
-
-function reportInUse(inUse: CertificateInUse, now: Date): CertificateReport {
-  const { where: path, certificate, hint } = inUse;
-  const name = inUse.name.replace('/', ' ');
-  if (certificate === undefined) return { name, path, daysLeft: undefined };
-  const [notBefore, notAfter] = [certificate.notBefore.toISOString(), certificate.notAfter.toISOString()];
+function reportEntry(entry: InventoryEntry, now: Date, reason = entry.reason): CertificateReport {
+  const { kind, standing, renewedBy, certificate, next } = entry;
   return {
-    name,
-    path,
-    daysLeft: daysLeft(certificate, now),
-    notBefore,
-    notAfter,
-    ...(now >= renewalTime(certificate) && { next: hint }),
+    name: reportName(entry),
+    path: entry.where,
+    daysLeft: certificate && daysLeft(certificate, now),
+    ...(certificate && {
+      notBefore: certificate.notBefore.toISOString(),
+      notAfter: certificate.notAfter.toISOString(),
+    }),
+    ...(reason !== undefined && { reason }),
+    ...(needsRenewal(entry) && { next }),
+    kind,
+    standing,
+    renewedBy,
   };
 }
 
-/** Finds faults besides expiry. The CA may be kept elsewhere: its absence is no fault of the certificate. */
-async function faultOf({ path, key }: CertificateFiles, dir: string, now: Date): Promise<string | undefined> {
-  if (key === undefined) return undefined;
-  const at = (file: string): string => join(dir, file);
-  const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: await trustBundlePath(dir), now });
+/** Finds faults besides expiry in a file of the plan. The CA may be kept elsewhere: its absence is no fault of the certificate. */
+async function faultOf(
+  { where, keyPath, reason }: InventoryEntry,
+  dir: string,
+  ca: string,
+  now: Date,
+): Promise<string | undefined> {
+  if (reason !== undefined || keyPath === undefined || where.startsWith(issuedFolder(''))) return reason;
+  const findings = await inspectKeyPair({ certificate: join(dir, where), key: join(dir, keyPath), ca, now }).catch(
+    unobserved,
+  );
+  if ('reason' in findings) return findings.reason;
   return findings.find(
     ({ code, severity }) => severity === 'error' && code !== 'expired' && !code.startsWith('authority'),
   )?.message;
 }
 
-async function reportCertificate(
-  files: CertificateFiles,
+/** Omits the devices that renew on time, of which there may be thousands. */
+async function reportInventory(
+  inventory: readonly InventoryEntry[],
   dir: string,
   now: Date,
-  revoked: ReadonlySet<string>,
-): Promise<CertificateReport> {
-  const { name, path } = files;
-  try {
-    const certificate = await readCertificate(join(dir, path));
-    const reason = revoked.has(certificate.serial) ? 'revoked' : await faultOf(files, dir, now);
-    return {
-      name,
-      path,
-      daysLeft: daysLeft(certificate, now),
-      notBefore: certificate.notBefore.toISOString(),
-      notAfter: certificate.notAfter.toISOString(),
-      ...(reason === undefined ? {} : { reason }),
-    };
-  } catch (error) {
-    if (!(error instanceof PkiError)) throw error;
-    return { name, path, daysLeft: undefined, reason: error.message };
-  }
+): Promise<readonly CertificateReport[]> {
+  const ca = await trustBundlePath(dir);
+  return mapConcurrent(
+    inventory.filter((each) => each.kind !== 'device' || each.standing === 'unknown' || needsRenewal(each)),
+    async (each) => reportEntry(each, now, await faultOf(each, dir, ca, now)),
+  );
 }
+
+const observeHostFiles = (installation: HostInstallation): Promise<Observation[]> =>
+  mapConcurrent(Object.entries(certificatePaths(installation)), async ([name, where]) => ({
+    ...(await readCertificate(where).then((certificate) => ({ certificate }), unobserved)),
+    kind: 'file',
+    name,
+    where,
+    renewedBy: 'upkeep',
+    next: 'on the machine with DIR: quorate upkeep',
+  }));
+
+const observeEndpoints = (members: readonly MemberReport[], signal: AbortSignal): Promise<Observation[]> =>
+  mapConcurrent(
+    members.filter(({ endpoint }) => endpoint.startsWith('https:')),
+    async ({ name, endpoint }) => ({
+      ...(await fetchServed({ endpoint: endpointOfUrl(endpoint), signal, timeoutMs: responseTimeoutMs })),
+      kind: 'served',
+      name: `${name}/server`,
+      renewedBy: 'other-tool',
+      next: 'renew it with the tool that issued it',
+    }),
+  );
 
 /** Explains members that are not healthy by their data, logs and pid files. */
 async function withFaults(plan: Plan, dir: string, members: readonly MemberReport[]): Promise<MemberReport[]> {
@@ -238,17 +242,16 @@ async function withDivergence(client: EtcdClient, members: readonly MemberReport
   return members.map((member) => (diverged.includes(member) ? { ...member, isDiverged: true, reason } : member));
 }
 
-/** Asks every member, and reads the certificates in DIR. Healthy: a leader, every member reachable, and no alarm. */
+/** Asks every member, and collects the certificates in use. Healthy: a leader, every member reachable, and no alarm. */
 export async function collectClusterStatus(
   plan: Plan,
   dir: string,
   now: Date,
   signal: AbortSignal,
+  flag = ` --dir ${quoteShellIfNeeded(dir)}`,
 ): Promise<StatusReport> {
-  const files = await certificateFilesOf(plan, dir);
-  const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
   return withRootClient(plan, dir, async (client) => {
-    const [answered, versions, reported, inUse, { unplanned, absent }] = await Promise.all([
+    const [answered, versions, inventory, { unplanned, absent }] = await Promise.all([
       Promise.all(
         plan.members.map(async (member) =>
           reportMember(client, {
@@ -259,8 +262,7 @@ export async function collectClusterStatus(
         ),
       ),
       quorateVersions(plan, dir, signal),
-      mapConcurrent(files, (each) => reportCertificate(each, dir, now, revoked)),
-      certificatesInUse(plan, dir, signal),
+      collectInventory(plan, { dir, flag, signal, now: () => now }),
       compareMemberLists(client, plan, signal),
     ]);
     const releases = await runtimeFor(plan).driver.releases?.(dir);
@@ -275,7 +277,7 @@ export async function collectClusterStatus(
     });
     const healthy = areHealthy(members);
     const hostUpkeep = hasHostUpkeep(plan) ? await hostUpkeepIn(client, plan.cluster.name, members, signal) : undefined;
-    const certificates = [...reported, ...inUse.map((each) => reportInUse(each, now))];
+    const certificates = await reportInventory(inventory, dir, now);
     return {
       cluster: plan.cluster.name,
       engine: plan.cluster.engine,
@@ -307,10 +309,10 @@ export async function collectEndpointStatus(
     const own = member.endpoint === installation?.endpoint ? installation.member : undefined;
     return { ...member, name: found?.name || own || member.name };
   });
-  const paths = Object.entries(installation === undefined ? {} : certificatePaths(installation));
-  const certificates = await mapConcurrent(paths, ([name, path]) =>
-    reportCertificate({ name, path }, '/', now, new Set()),
-  );
+  const observed = await (installation === undefined
+    ? observeEndpoints(members, signal)
+    : observeHostFiles(installation));
+  const certificates = observed.map((each) => reportEntry(toEntry(each, now), now));
   const hostUpkeep = installation?.upkeep && (await hostUpkeepIn(client, installation.cluster, members, signal));
   return {
     cluster: installation?.cluster ?? 'the cluster',
@@ -339,8 +341,8 @@ async function hostUpkeepIn(
   };
 }
 
-export function formatDaysLeft({ daysLeft }: Pick<CertificateReport, 'daysLeft'>): string {
-  if (daysLeft === undefined) return 'unreadable';
+export function formatDaysLeft({ daysLeft, kind = 'file' }: CertificateReport): string {
+  if (daysLeft === undefined) return kind === 'file' || kind === 'ca' ? 'unreadable' : 'unknown';
   if (daysLeft === -1) return 'expired today';
   return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
 }

@@ -72,7 +72,7 @@ interface Span {
 
 function spanOf(certificates: readonly CertificateReport[], now: Date): Span {
   const ends = certificates
-    .filter(({ name }) => name !== 'authority')
+    .filter(({ name }) => name !== 'authority' && name !== 'old authority')
     .map(({ notAfter }) => Date.parse(notAfter ?? ''));
   const last = ends.filter((end) => !Number.isNaN(end)).reduce((a, b) => Math.max(a, b), 0);
   const least = now.getTime() + shortestDays * dayMs;

@@ -22,6 +22,7 @@ export interface ConnectionAttempt {
   readonly credentials?: Credentials | undefined;
   /** Uses only this TLS version. */
   readonly version?: SecureVersion;
+  readonly timeoutMs?: number;
   readonly signal: AbortSignal;
 }
 
@@ -32,7 +33,7 @@ export interface HandshakeResult {
   readonly error: NodeJS.ErrnoException | undefined;
 }
 
-const timeoutMs = 5000;
+const defaultTimeoutMs = 5000;
 /** No valid chain is longer. */
 const chainLengthMax = 32;
 
@@ -49,7 +50,7 @@ const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): Conne
 
 /** A timeout is a result of the attempt, but an abort rejects. */
 async function runAttempt<Result>(
-  { signal }: ConnectionAttempt,
+  { signal, timeoutMs = defaultTimeoutMs }: ConnectionAttempt,
   work: (late: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const result = await withTimeout(timeoutMs, signal, work);
@@ -81,7 +82,7 @@ function handshakeUntil(
       resolve({ chain: [], error: error as NodeJS.ErrnoException });
       return;
     }
-    late.addEventListener('abort', () => end(timedOut()), { once: true });
+    late.addEventListener('abort', () => end(timedOut(attempt)), { once: true });
     socket.once('secureConnect', () => end());
     socket.once('error', end);
     socket.once('close', () => end(closed()));
@@ -128,7 +129,7 @@ function askUntil(
   });
 }
 
-const timedOut = (): NodeJS.ErrnoException =>
+const timedOut = ({ timeoutMs = defaultTimeoutMs }: ConnectionAttempt): NodeJS.ErrnoException =>
   Object.assign(new Error(`no response within ${timeoutMs / 1000} s`), { code: 'ETIMEDOUT' });
 const closed = (): NodeJS.ErrnoException =>
   Object.assign(new Error('connection closed by the server'), { code: 'ECONNRESET' });

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
 import { computePendingSteps } from '../../../wizard/apply/apply.js';
-import { readManagedCertificates } from '../../../wizard/certificates/renew/held.js';
+import { collectInventory } from '../../../wizard/certificates/inventory/inventory.js';
 import { isRenewalDue } from '../../../wizard/operations/status.js';
 import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
@@ -25,7 +25,12 @@ for (const [days, left] of [
 
     const dueAt = async (now: Date) => {
       const steps = await computePendingSteps(plan, dir, now);
-      const held = await readManagedCertificates(plan, dir, now);
+      const held = await collectInventory(plan, {
+        dir,
+        flag: '',
+        now: () => now,
+        signal: new AbortController().signal,
+      });
       const [, since = ''] =
         /renewal_timestamp_seconds\{[^}]*name="app"[^}]*\} (\S+)/.exec(await certificateMetrics(held, dir, now)) ?? [];
       return {

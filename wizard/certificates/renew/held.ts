@@ -6,12 +6,12 @@ import {
   dayMs,
   type ExistingKeyPair,
   isFolder,
+  isSignedBy,
   listFolder,
   PkiError,
   type RevocationEntry,
   readExistingCertificateAndCsr,
   readExistingKeyPair,
-  renewalTime,
   resolveProfile,
 } from '#pki';
 import { desiredArtifacts } from '../../artifacts/desired.js';
@@ -23,6 +23,7 @@ import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
+import { needsRenewal, type RenewalState, standingOf } from '../inventory/entry.js';
 import { plannedCertificates } from '../planned.js';
 import { toSafeFileName } from '../typed-names.js';
 
@@ -87,14 +88,15 @@ function renewalStateWith(
 ): RenewalState {
   if (key === 'differs') return 'key-differs';
   if (key === 'absent' && artifact.kind === 'key-pair') return 'missing';
-  const standing = renewalStateOf(certificate, now);
-  // When the CA is replaced, only certificates of the plan are replaced with it.
-  const isLeftBehind =
-    artifact.path.startsWith(issuedFolder('')) &&
-    authority.state === 'whole' &&
-    certificate?.issuer !== authority.certificate.commonName;
-  return standing === 'current' && isLeftBehind ? 'due' : standing;
+  if (certificate === undefined) return 'missing';
+  const standing = standingOf('file', certificate, now);
+  const hasOldCa = authority.state === 'whole' && isLeftBehind(artifact.path, certificate, authority.certificate);
+  return standing === 'current' && hasOldCa ? 'due' : standing;
 }
+
+/** When the CA is replaced, only certificates of the plan are replaced with it. */
+export const isLeftBehind = (path: string, certificate: Certificate, ca: Certificate): boolean =>
+  path.startsWith(issuedFolder('')) && !isSignedBy(certificate, ca);
 
 /** Looks up revocations in the ledger; none are known if DIR has no CA. */
 async function revocationsOf(
@@ -116,19 +118,6 @@ function observed(artifact: KeyPairArtifact | CertificateArtifact, dir: string):
   return artifact.kind === 'key-pair'
     ? readExistingKeyPair({ certificate, key: join(dir, artifact.keyPath) })
     : readExistingCertificateAndCsr({ certificate, csr: join(dir, artifact.csrPath) });
-}
-
-/** Whether a certificate has to be renewed, and why. */
-export type RenewalState = 'current' | 'due' | 'expired' | 'not-yet-valid' | 'missing' | 'revoked' | 'key-differs';
-
-export function renewalStateOf(
-  certificate: Pick<Certificate, 'notBefore' | 'notAfter'> | undefined,
-  now: Date,
-): RenewalState {
-  if (certificate === undefined) return 'missing';
-  if (now >= certificate.notAfter) return 'expired';
-  if (now < certificate.notBefore) return 'not-yet-valid';
-  return now >= renewalTime(certificate) ? 'due' : 'current';
 }
 
 /** The certificates that `cert issue` made and whose keys are beside them, as requests for the same certificates again. */
@@ -178,24 +167,31 @@ async function certificateOf(certificate: string, key: string) {
 
 /** The certificates that are renewed when no names are given. */
 export const filterDueForRenewal = (held: readonly ManagedCertificate[]): readonly ManagedCertificate[] =>
-  held.filter(({ standing }) => standing === 'due' || standing === 'expired');
+  held.filter(needsRenewal);
+
+export function findByName<Named extends { readonly name: string }>(
+  all: readonly Named[],
+  wanted: string,
+): readonly Named[] {
+  const planned = all.filter(
+    ({ name }) => name === wanted || name.startsWith(`${wanted}/`) || name.startsWith(`${wanted} (`),
+  );
+  if (planned.length > 0) return planned;
+  return all.filter(
+    ({ name }) => /^(issued|ledger)\//.test(name) && [wanted, toSafeFileName(wanted)].includes(basename(name)),
+  );
+}
 
 /**
  * Selects the named certificates.
  * @param names users, members (both certificates), `MEMBER/server`, `MEMBER/peer`, names that were given to `cert issue`
  * @throws WizardError `usage` with all unknown names
  */
-export function selectCertificatesByName(
-  held: readonly CertificateRef[],
+export function selectCertificatesByName<Named extends { readonly name: string }>(
+  held: readonly Named[],
   names: readonly string[],
-): readonly CertificateRef[] {
-  const isPlanned = (name: string, wanted: string): boolean => name === wanted || name.startsWith(`${wanted}/`);
-  const matching = (wanted: string): readonly CertificateRef[] => {
-    const planned = held.filter(({ name }) => isPlanned(name, wanted));
-    return planned.length > 0
-      ? planned
-      : held.filter(({ name }) => name.startsWith(issuedFolder('')) && basename(name) === toSafeFileName(wanted));
-  };
+): readonly Named[] {
+  const matching = (wanted: string) => findByName(held, wanted);
   const unknown = names.filter((wanted) => matching(wanted).length === 0);
   if (unknown.length > 0) {
     const known = held.map(({ name }) => name);

@@ -67,13 +67,16 @@ async function movedHint(dir: string, members: readonly MemberReport[]): Promise
   return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upCommandLine(dir)}`] : [];
 }
 
-const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
+const certificateRow = (report: CertificateReport): string[] => [
   // The JSON output keeps the name `authority`.
-  name === 'authority' ? 'CA' : name,
-  formatDaysLeft({ daysLeft }),
-  path,
-  reason ?? '',
+  report.name === 'authority' ? 'CA' : report.name,
+  formatDaysLeft(report),
+  report.path,
+  report.reason ?? (report.kind === 'device' ? 'has stopped renewing' : ''),
 ];
+
+/** Limits the rows of a summary, and the hints. */
+const maxListed = 20;
 
 export function healthOf({ healthy, members }: StatusReport, terminal: Terminal): string {
   if (healthy) return terminal.paint('green', 'healthy');
@@ -107,12 +110,22 @@ export function sayMembers(terminal: Terminal, { members, healthy }: StatusRepor
 export function sayCertificates(terminal: Terminal, certificates: readonly CertificateReport[], now: Date): void {
   const isFine = (each: CertificateReport): boolean =>
     each.daysLeft !== undefined && each.reason === undefined && !isRenewalDue(each, now);
-  const listed = terminal.isBrief ? certificates.filter((each) => !isFine(each)) : certificates;
+  // The table of members already shows which do not respond.
+  const silent = certificates.filter(
+    ({ kind, daysLeft }) => daysLeft === undefined && (kind === 'served' || kind === 'device'),
+  );
+  const notable = certificates.filter((each) => !isFine(each) && !silent.includes(each));
+  const listed = terminal.isBrief ? notable.slice(0, maxListed) : certificates;
   if (listed.length > 0) terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...listed.map(certificateRow)]);
   if (listed.length === certificates.length) return;
   const days = certificates.filter(isFine).map(({ daysLeft = 0 }) => daysLeft);
   const count = pluralize(days.length, listed.length === 0 ? 'certificate' : 'other certificate');
-  terminal.result(`${count}, the next expires in ${pluralize(Math.min(...days), 'day')}`);
+  const parts = [
+    notable.length > maxListed && `${notable.length - maxListed} more need attention (--verbose)`,
+    days.length > 0 && `${count}, the next expires in ${pluralize(Math.min(...days), 'day')}`,
+    silent.length > 0 && `${silent.length} could not be checked`,
+  ];
+  terminal.result(parts.filter(Boolean).join('; '));
 }
 
 export function sayTables(terminal: Terminal, report: StatusReport, { now }: Context): void {
@@ -131,7 +144,7 @@ export async function sayProblems(report: StatusReport, { terminal, dir, now, fl
   const general = [
     ...clockHint(certificates, now()),
     ...(await movedHint(dir, members)),
-    ...new Set(certificates.flatMap(({ next }) => next ?? [])),
+    ...[...new Set(certificates.flatMap(({ next }) => next ?? []))].slice(0, maxListed),
   ];
   sayAlarms(terminal, report);
   const hints = [...general, ...hintLines(members)];

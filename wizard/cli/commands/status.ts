@@ -5,7 +5,12 @@ import { type ExitCode, exitCodes } from '../../errors.js';
 import { describeUnplannedMembers, unplannedMembersHint } from '../../operations/members/unplanned.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
 import { observeServices, serviceFindings } from '../../operations/service-findings.js';
-import { collectClusterStatus, collectEndpointStatus, type StatusReport } from '../../operations/status.js';
+import {
+  collectClusterStatus,
+  collectEndpointStatus,
+  isRenewalDue,
+  type StatusReport,
+} from '../../operations/status.js';
 import { backupSettings, hasHostUpkeep, type Plan, portalUrl } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { savedBackups } from '../../store/backup-files.js';
@@ -77,7 +82,7 @@ async function statusWithoutPlan(
     terminal.result(`${cluster}: ${healthOf(report, terminal)}`);
     terminal.result('');
     sayMembers(terminal, report, false);
-    if (installation !== undefined) {
+    if (installation !== undefined || report.certificates.some((each) => isRenewalDue(each, now()))) {
       terminal.result('');
       sayCertificates(terminal, report.certificates, now());
     }
@@ -102,7 +107,7 @@ export async function statusCommand(context: Context, given: Options): Promise<E
     return statusWithoutPlan(context, given, installation);
   const plan = await readPlan(context);
   const [report, services, outdated] = await Promise.all([
-    collectClusterStatus(plan, dir, now(), context.signal),
+    collectClusterStatus(plan, dir, now(), context.signal, context.flag),
     observeServices(plan, context),
     plan.admins &&
       import('../../operations/sharing/share.js').then((sharing) => sharing.checkForNewerCopy(context, plan)),

@@ -1,6 +1,6 @@
 // Expired certificates without which a cluster can't work or be administered.
 
-import { fetchServedCertificates } from '../../certificates/in-use.js';
+import { fetchServedCertificates } from '../../certificates/inventory/served.js';
 import { filterDueForRenewal, readManagedCertificates } from '../../certificates/renew/held.js';
 import { renewManagedCertificates } from '../../certificates/renew/renew.js';
 import { mapConcurrent } from '../../concurrent.js';
@@ -15,7 +15,7 @@ export async function findExpiredCertificates(
   const isNeeded = (name: string): boolean =>
     name === rootUserAndRole || plan.members.some((member) => name.startsWith(`${member.name}/`));
   const held = (await readManagedCertificates(plan, dir, now())).filter(({ name }) => isNeeded(name));
-  const served = (await mapConcurrent(members, (member) => fetchServedCertificates(member, '', signal))).flat();
+  const served = (await mapConcurrent(members, (member) => fetchServedCertificates(member, signal))).flat();
   const expired = [...held, ...served].filter(({ certificate }) => certificate && certificate.notAfter <= now());
   return [...new Set(expired.map(({ name }) => name))];
 }

@@ -1,20 +1,16 @@
-import { join } from 'node:path';
-import { readCertificate } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { updateBundles } from '../../artifacts/bundles.js';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { certificatesInUse, isDueForRenewal } from '../../certificates/in-use.js';
+import { type InventoryEntry, needsRenewal } from '../../certificates/inventory/entry.js';
+import { collectInventory } from '../../certificates/inventory/inventory.js';
+import { servedName } from '../../certificates/inventory/served.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
-import { tlsHandshake } from '../../store/handshake.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
-import { memberFiles, memberFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { deliverToControlPlane } from '../control-plane.js';
 import { renewKubeadmCertificates } from '../kubeadm-certificates.js';
+import { inventoryContextOf, reportExpiry } from './expiry.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
 /** Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use theirs. */
@@ -23,7 +19,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
   const { plan, dir, runtime } = workspace;
   await withLock(dir, { command: 'upkeep', signal: workspace.signal }, async () => {
     await updateBundles(plan, dir);
-    await updateOtherHosts(job, workspace);
+    await updateControlPlane(job, workspace);
   });
   const pending = (await runtime.driver.pendingChanges(dir))
     .filter(({ scope }) => scope === 'certificates')
@@ -34,14 +30,8 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     if (uploads.length > 0)
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  if (await runtime.driver.isManaged(dir)) return checkReachable(job, workspace);
-  const foreign = await runtime.driver.foreignMembers(dir);
-  const outdated = await Promise.all(
-    plan.members
-      .filter(({ name }) => !foreign.includes(name))
-      .map(async (member) => ((await isOutdated(job, member)) ? [member] : [])),
-  );
-  for (const member of outdated.flat()) job.failed(notCopied(job, member));
+  if (await runtime.driver.isManaged(dir)) await checkReachable(job, workspace);
+  await checkCertificatesInUse(job, workspace);
 };
 
 /** Detects a broken SSH login before a renewal depends on it. */
@@ -55,40 +45,55 @@ async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Prom
     if (failure !== undefined) failed(new WizardError('host-failed', failure.message, { hint }));
 }
 
-/** Renews and uploads certificates on hosts that Quorate did not set up, and reports those that are still due. */
-async function updateOtherHosts({ did, failed }: UpkeepJob, workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, signal, now } = workspace;
+async function updateControlPlane({ did, failed }: UpkeepJob, workspace: Workspace): Promise<void> {
+  const { plan, dir } = workspace;
   const hosts = await outdatedControlPlaneHosts(plan, dir);
-  if (hosts.length > 0) {
-    const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, plan, hosts);
-    if (updated.length > 0) did(`uploaded the API server's certificate to ${updated.join(', ')}`);
-    if (withNewCa.length > 0) did(`the API servers of ${withNewCa.join(', ')} need a restart to read the new CA`);
-    failures.forEach(failed);
-  }
-  const due = (await certificatesInUse(plan, dir, signal)).filter((each) => isDueForRenewal(each, now()));
-  const canRenew = runtime.layout.kubeadmPki !== undefined && !(await needsCaImport(plan, dir));
-  for (const member of new Set(due.flatMap(({ member }) => (canRenew && member) || [])))
-    await renewKubeadmCertificates(workspace, member, plan.pki.certDays).then(
-      () => did(`renewed the certificates on the host of ${member.name}`),
-      (error: unknown) => (signal.aborted ? Promise.reject(error) : failed(error)),
-    );
-  for (const { name, where, certificate, hint } of due.filter(({ member }) => !(canRenew && member))) {
-    const what = `the certificate of ${name} (${where}) expires ${certificate?.notAfter.toISOString()}`;
-    failed(new WizardError('key-elsewhere', what, { hint }));
-  }
+  if (hosts.length === 0) return;
+  const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, plan, hosts);
+  if (updated.length > 0) did(`uploaded the API server's certificate to ${updated.join(', ')}`);
+  if (withNewCa.length > 0) did(`the API servers of ${withNewCa.join(', ')} need a restart to read the new CA`);
+  failures.forEach(failed);
 }
 
-/** Whether a member serves a different certificate than the one in DIR. Other tasks report unreachable members. */
-async function isOutdated({ context }: UpkeepJob, { name, host, clientPort }: Member): Promise<boolean> {
-  const { dir, signal } = context;
-  const filed = await readCertificate(join(dir, memberFolder(name), memberFiles.serverCertificate));
-  const { chain } = await tlsHandshake({ endpoint: { host, port: clientPort }, signal });
-  const [served] = chain;
-  return served !== undefined && served.toString() !== filed.pem;
+/** Renews kubeadm's certificates, and reports what else is due outside DIR. */
+async function checkCertificatesInUse(job: UpkeepJob, workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime, signal } = workspace;
+  const inventory = await collectInventory(plan, inventoryContextOf(job), { only: 'live', mayAsk: true });
+  const inUse = inventory.filter(({ kind }) => ['served', 'kubeadm', 'control-plane', 'device'].includes(kind));
+  const renewable =
+    runtime.layout.kubeadmPki === undefined
+      ? []
+      : inUse.filter((each) => needsRenewal(each) && each.renewedBy === 'upkeep');
+  const renewed = new Set<Member | undefined>();
+  for (const member of new Set(renewable.flatMap((each) => each.member ?? []))) {
+    try {
+      await withLock(dir, { command: 'upkeep', signal }, () =>
+        renewKubeadmCertificates(workspace, member, plan.pki.certDays),
+      );
+      renewed.add(member);
+      job.did(`renewed the certificates on the host of ${member.name}`);
+    } catch (error) {
+      signal.throwIfAborted();
+      job.failed(error);
+    }
+  }
+  reportExpiry(
+    job,
+    inUse.filter(({ member }) => !renewed.has(member)),
+  );
+  if (!(await runtime.driver.isManaged(dir))) reportUndelivered(job, inUse);
 }
 
-function notCopied({ context: { dir }, plan }: UpkeepJob, member: Member): WizardError {
-  const { name } = member;
-  const hint = runtimeFor(plan).texts.deliver(dir, ` --dir ${quoteShellIfNeeded(dir)}`, member);
-  return new WizardError('plan-differs', `${name} does not use its renewed certificate yet`, { name, hint });
+/** Files that are delivered manually are reported at once, long before the served certificate is due. */
+function reportUndelivered({ plan, failed }: UpkeepJob, inUse: readonly InventoryEntry[]): void {
+  for (const { name } of plan.members) {
+    const served = inUse.find((each) => each.name === servedName(`${name}/server`));
+    if (served?.certificate !== undefined)
+      failed(
+        new WizardError('plan-differs', `${name} does not use its renewed certificate yet`, {
+          name,
+          hint: served.next,
+        }),
+      );
+  }
 }

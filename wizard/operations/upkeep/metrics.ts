@@ -1,6 +1,5 @@
 import { Gauge, Registry } from 'prom-client';
-import { renewalTime } from '#pki';
-import type { ManagedCertificate } from '../../certificates/renew/held.js';
+import { type InventoryEntry, needsRenewal } from '../../certificates/inventory/entry.js';
 import type { Plan } from '../../plan/plan.js';
 import { savedBackups } from '../../store/backup-files.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
@@ -24,7 +23,11 @@ export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise
 }
 
 /** Metrics for the textfile collector of Prometheus' node exporter. */
-export async function certificateMetrics(held: readonly ManagedCertificate[], dir: string, now: Date): Promise<string> {
+export async function certificateMetrics(
+  inventory: readonly InventoryEntry[],
+  dir: string,
+  now: Date,
+): Promise<string> {
   const registry = new Registry();
   const gauge = (name: string, help: string, labelNames: readonly string[]) =>
     new Gauge({ name: `quorate_certificate${name}`, help, labelNames, registers: [registry] });
@@ -37,14 +40,23 @@ export async function certificateMetrics(held: readonly ManagedCertificate[], di
   const missing = gauge('_missing', '1 if a certificate of the plan is missing.', ['dir', 'name']);
   const revoked = gauge('_revoked', '1 if a certificate of the plan is revoked.', ['dir', 'name']);
   const seconds = (time: Date): number => time.getTime() / 1000;
-  for (const { name, certificate, standing } of held) {
-    revoked.set({ dir, name }, standing === 'revoked' ? 1 : 0);
-    missing.set({ dir, name }, certificate === undefined ? 1 : 0);
-    if (certificate === undefined) continue;
-    const at = { dir, name, serial: certificate.serial };
+  const unknown = gauge('_unknown', '1 if a certificate could not be observed.', ['dir', 'name']);
+  // A series for each device would be too many.
+  gauge('_overdue_devices', 'Devices that have stopped renewing.', ['dir']).set(
+    { dir },
+    inventory.filter((each) => each.kind === 'device' && needsRenewal(each)).length,
+  );
+  for (const { kind, name, certificate, standing, dueAt } of inventory) {
+    if (standing === 'unknown') unknown.set({ dir, name }, 1);
+    if (kind === 'file') {
+      revoked.set({ dir, name }, standing === 'revoked' ? 1 : 0);
+      missing.set({ dir, name }, certificate === undefined ? 1 : 0);
+    }
+    if (kind === 'device' || certificate === undefined || dueAt === undefined) continue;
+    const at = { dir, name, serial: certificate.serial ?? '' };
     from?.set(at, seconds(certificate.notBefore));
     until?.set(at, seconds(certificate.notAfter));
-    due?.set(at, seconds(renewalTime(certificate)));
+    due?.set(at, seconds(dueAt));
   }
   gauge('_check_timestamp_seconds', 'Time of this check.', ['dir']).set({ dir }, seconds(now));
   return registry.metrics();

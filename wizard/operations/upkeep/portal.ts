@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+import { earlyRenewalTime, PkiError, readCertificate } from '#pki';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { portalArtifacts } from '../../artifacts/portal.js';
 import { readPkiState } from '../../artifacts/reference.js';
@@ -9,11 +11,10 @@ import type { UpkeepJob } from './task.js';
 /**
  * Renews the portal's CA, which the portal reloads automatically, and records its issued certificates in the ledger.
  */
-export async function renewPortalCa({
-  context,
-  plan,
-  did,
-}: Pick<UpkeepJob, 'context' | 'plan' | 'did'>): Promise<void> {
+export async function renewPortalCa(
+  { context, plan, did }: Pick<UpkeepJob, 'context' | 'plan' | 'did'>,
+  caExpiry: Date,
+): Promise<void> {
   const { dir, now, passphrases } = context;
   const view = await synchronizePortal(plan, dir, now());
   const { result } = await revokeCertificatesOfRemovedUsers({ dir, passphrases, plan, now: now() }, view);
@@ -23,11 +24,16 @@ export async function renewPortalCa({
   if (authority === undefined) return;
   const { observe, take, title } = handlerOf(authority);
   const change = (await observe(dir))(await readPkiState(dir, now()));
-  if (change?.action !== 'renew') return;
+  if (change !== undefined && change.action !== 'renew') return;
+  const present = await readCertificate(join(dir, authority.path));
+  if (now() < earlyRenewalTime(present) || present.notAfter >= caExpiry) return;
   const run = new ArtifactRunContext({ dir, now, passphrases });
   try {
-    await take(run, change.action);
+    await take(run, 'renew');
     did(`renewed ${title}`);
+  } catch (error) {
+    // Without the passphrase, it can be renewed manually once it is due.
+    if (change !== undefined || !(error instanceof PkiError && error.code === 'passphrase-needed')) throw error;
   } finally {
     await run.close();
   }

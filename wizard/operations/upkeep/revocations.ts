@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { authorityFiles, type CrlState, pathExists, readCertificate, renewalTime } from '#pki';
+import { authorityFiles, type CrlState, pathExists, readCertificate } from '#pki';
+import { dueTime } from '../../certificates/inventory/entry.js';
 import { inspectCrlCopies, updateCrl } from '../../certificates/revoking.js';
 import { isInFuture } from '../../future.js';
 import { withDirLedgers } from '../../workspace/authority.js';
@@ -28,5 +29,5 @@ function expiresSoon({ thisUpdate, nextUpdate }: CrlState, authorityEnds: Date, 
   const [notBefore, notAfter] = [new Date(thisUpdate), new Date(nextUpdate)];
   // A list that was signed while the clock was ahead is not valid yet.
   if (isInFuture(notBefore.getTime(), now)) return true;
-  return notAfter < authorityEnds && now >= renewalTime({ notBefore, notAfter });
+  return notAfter < authorityEnds && now >= dueTime('crl', { notBefore, notAfter });
 }

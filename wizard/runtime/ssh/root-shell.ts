@@ -39,10 +39,11 @@ export async function openRootShell(
   plan: Plan,
   target: SshTarget,
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  mayAsk = true,
 ): Promise<RootShell> {
   if (isThisMachine(target) && plan.cluster.ssh === undefined) return localShell(target.name);
   const connection = connectionTo(plan, target, dir);
-  await connection.connect(signal, true);
+  await connection.connect(signal, mayAsk);
   return connection;
 }
 

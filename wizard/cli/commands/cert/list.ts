@@ -10,6 +10,7 @@ import {
   stateOf,
 } from '#pki';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
+import { formatWarnings, type InventoryEntry } from '../../../certificates/inventory/entry.js';
 import type { Finding } from '../../../finding.js';
 import { syncPortalRecordsInDir } from '../../../portal/records/administration.js';
 import { pluralize } from '../../../shown.js';
@@ -18,6 +19,8 @@ import { withDirLedgers } from '../../../workspace/authority.js';
 import type { TableCell } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
+import { findPlan } from '../plan-file.js';
+import { inventoryEntryJson } from './check.js';
 
 export async function certListCommand(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
@@ -25,16 +28,41 @@ export async function certListCommand(context: Context, given: Options): Promise
   const listing = parseListing(given, now);
   await syncPortalRecordsInDir(context.dir, now);
   const { entries, reservations, more } = await withDirLedgers(context, (ledgers) => readPage(ledgers, listing));
+  const unlisted = await findUnlisted(context, given, listing);
   if (given.json === true) {
     const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));
     const certificates = [...entries.map((entry) => ledgerEntryJson(entry, now)), ...reserved];
-    return terminal.json({ page: listing.page, more, certificates });
+    const notInLedger = unlisted.map((entry) => inventoryEntryJson(entry, now));
+    return terminal.json({ page: listing.page, more, certificates, ...(unlisted.length > 0 && { notInLedger }) });
   }
   const rows = [...entries.map((entry) => entryRow(entry, now)), ...reservations.map(reservationRow)];
   if (rows.length === 0) terminal.say('no matching certificates');
   else if (!terminal.table([headings, ...rows], ['BY', 'ISSUED', 'SERIAL']))
     terminal.say('--verbose also shows serial numbers, and who issued each');
   if (more) terminal.say(`there are more certificates: --page ${listing.page + 1}`);
+  for (const line of formatWarnings(unlisted, context.flag)) terminal.warn(line);
+}
+
+/** With `--expires-within` as the only filter: the certificates in use that another tool has issued. */
+async function findUnlisted(
+  context: Context,
+  given: Options,
+  { query: { endsUntil }, page }: Listing,
+): Promise<readonly InventoryEntry[]> {
+  const filter = given.user ?? given.member ?? given.subject ?? given.profile ?? given.state;
+  if (endsUntil === undefined || filter !== undefined || page > 1) return [];
+  // The ledger can be listed with an invalid plan, too.
+  const plan = await findPlan(context).catch(() => undefined);
+  if (plan === undefined) return [];
+  const { collectInventory } = await import('../../../certificates/inventory/inventory.js');
+  const inventory = await collectInventory(plan, context, { only: 'live' });
+  return withDirLedgers(context, (ledgers) =>
+    inventory.filter(({ certificate }) => {
+      if (certificate?.serial === undefined) return false;
+      const { serial, notAfter } = certificate;
+      return notAfter <= endsUntil && ledgers.every((ledger) => ledger.find(serial) === undefined);
+    }),
+  );
 }
 
 const headings = ['SERIAL', 'SUBJECT', 'PROFILE', 'STATE', 'LEFT', 'EXPIRES', 'ISSUED', 'BY'];

@@ -1,13 +1,14 @@
-import { daysLeft, renewalTime, replaceFile } from '#pki';
 import { needsCaImport, requireCa } from '../../../artifacts/missing-ca.js';
-import { type CertificateInUse, certificatesInUse, isDueForRenewal } from '../../../certificates/in-use.js';
+import { formatWarnings, type InventoryEntry, needsRenewal } from '../../../certificates/inventory/entry.js';
+import { readFileEntries } from '../../../certificates/inventory/files.js';
+import { collectInventory } from '../../../certificates/inventory/inventory.js';
 import {
+  type CertificateRef,
   filterDueForRenewal,
+  findByName,
   listCertificates,
   type ManagedCertificate,
-  type RenewalState,
   readCertificates,
-  renewalStateOf,
   selectCertificatesByName,
 } from '../../../certificates/renew/held.js';
 import { renewManagedCertificates as renewAll } from '../../../certificates/renew/renew.js';
@@ -21,34 +22,31 @@ import { usageError } from '../../../usage.js';
 import { membersFolder } from '../../../workspace/layout.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
-import { type Options, resolveOptionalPath } from '../options.js';
+import type { Options } from '../options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
+import { checkCertificates, inventoryEntryJson } from './check.js';
 
 export async function certRenewCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now, passphrases, signal } = context;
   const plan = await readPlanOrStandalone(context);
   const asked = given.names ?? [];
-  const inUse = await certificatesInUse(plan, dir, signal);
-  const onHosts = chooseHosts(plan, inUse, given, now());
-  const names = asked.filter((name) => !onHosts.some((member) => member.name === name.split('/')[0]));
   const listed = (await needsCaImport(plan, dir)) ? [] : await listCertificates(plan, dir);
-  const held = await readCertificates(
-    asked.length === 0 ? listed : selectCertificatesByName(listed, names),
-    dir,
-    now(),
-  );
   if (given.check === true)
-    return check(
-      context,
-      given,
-      plan,
-      held,
-      inUse.filter((each) => asked.length === 0 || onHosts.some((member) => member === each.member)),
-    );
+    return checkCertificates(context, given, plan, await readChecked(context, plan, listed, asked));
   if (given.metricsFile !== undefined) throw usageError('--metrics-file needs --check');
   if (asked.length > 0 && given.all === true)
     throw usageError('--all and names exclude each other', 'use only one of them');
   await requireCa(plan, dir);
+  const held = await readCertificates(
+    asked.length === 0 ? listed : await selectNamed(context, plan, listed, asked),
+    dir,
+    now(),
+  );
+  const onlyDue = asked.length === 0 && given.all !== true;
+  const due = onlyDue
+    ? (await collectInventory(plan, context, { managed: held, mayAsk: true })).filter(needsRenewal)
+    : [];
+  const onHosts = chooseHosts(plan, due, given);
   if (onHosts.length > 0 && given.newKey === true)
     throw usageError("the keys of kubeadm's etcd stay on its hosts", 'omit --new-key, or name only users');
   const chosen =
@@ -62,9 +60,10 @@ export async function certRenewCommand(context: Context, given: Options): Promis
   }
   const after = dryRun ? chosen : await readCertificates(chosen, dir, now());
   const remote = await renewOnHosts(context, plan, onHosts, given);
-  if (given.json === true)
-    terminal.json({ renewed: [...after.map((each) => heldJson(each, now())), ...(remote ?? [])] });
-  else {
+  if (given.json === true) {
+    const entries = await readFileEntries(plan, context, after);
+    terminal.json({ renewed: [...entries.map((each) => inventoryEntryJson(each, now())), ...(remote ?? [])] });
+  } else {
     const rows = [
       ...after.map(({ name, certificate }) => [name, expiryText(certificate?.notAfter)]),
       ...(remote ?? []).map(({ name, notAfter }) => [name, expiryText(notAfter)]),
@@ -72,29 +71,55 @@ export async function certRenewCommand(context: Context, given: Options): Promis
     if (terminal.isOnScreen) terminal.table(rows);
     else for (const row of rows) terminal.result(row.join('  '));
   }
-  const elsewhere = inUse.filter(
-    (each) =>
-      each.kind === 'served' && isDueForRenewal(each, now()) && runtimeFor(plan).layout.kubeadmPki === undefined,
-  );
-  for (const { name, hint } of elsewhere) terminal.warn(`${name} is due, and is not in DIR: ${hint}`);
-  if (chosen.length > 0 || onHosts.length + elsewhere.length === 0)
-    terminal.say(summary(chosen, plan, dryRun, asked.length === 0 && given.all !== true));
+  const remaining = due.filter(({ kind, member }) => kind !== 'file' && !onHosts.some((each) => each === member));
+  for (const line of formatWarnings(remaining, context.flag)) terminal.warn(line);
+  if (chosen.length > 0 || (onHosts.length === 0 && remaining.every(({ advisory }) => advisory)))
+    terminal.say(summary(chosen, plan, dryRun, onlyDue));
   return remote === undefined ? exitCodes.pending : exitCodes.done;
 }
 
-/** The kubeadm members that were named, or whose certificates are due for renewal. */
-function chooseHosts(
+/** The inventory, or its entries with these names. */
+async function readChecked(
+  context: Context,
   plan: Plan,
-  inUse: readonly CertificateInUse[],
-  { names = [], all }: Options,
-  now: Date,
-): readonly Member[] {
+  listed: readonly CertificateRef[],
+  names: readonly string[],
+): Promise<readonly InventoryEntry[]> {
+  const read = (some: readonly CertificateRef[]) => readCertificates(some, context.dir, context.now());
+  if (names.length === 0) return collectInventory(plan, context, { managed: await read(listed), mayAsk: true });
+  const entries = selectCertificatesByName(await collectInventory(plan, context, { mayAsk: true }), names);
+  // Only these keys are compared, so that a damaged file of another user does not fail the check.
+  const paths = new Set(entries.map(({ where }) => where));
+  const managed = await read(listed.filter(({ artifact }) => paths.has(artifact.path)));
+  const standings = new Map(managed.map(({ artifact, standing }) => [artifact.path, standing]));
+  return entries.map((entry) => ({ ...entry, standing: standings.get(entry.where) ?? entry.standing }));
+}
+
+/** The named files in DIR. @throws WizardError `usage`, which says how to renew a certificate of another kind */
+async function selectNamed(
+  context: Context,
+  plan: Plan,
+  listed: readonly CertificateRef[],
+  asked: readonly string[],
+): Promise<readonly CertificateRef[]> {
+  const names = asked.filter((name) => chooseHosts(plan, [], { names: [name] }).length === 0);
+  const absent = names.find((name) => findByName(listed, name).length === 0);
+  const [other] =
+    absent === undefined ? [] : findByName(await collectInventory(plan, context, { only: 'dir' }), absent);
+  if (other !== undefined)
+    throw usageError(
+      `cert renew can't renew ${absent}${other.kind === 'single' ? ': its key is not in DIR' : ''}`,
+      other.next,
+    );
+  return selectCertificatesByName(listed, names);
+}
+
+/** The kubeadm members that were named, or whose certificates are due for renewal. */
+function chooseHosts(plan: Plan, due: readonly InventoryEntry[], { names = [], all }: Options): readonly Member[] {
   if (runtimeFor(plan).layout.kubeadmPki === undefined) return [];
   if (names.length > 0)
     return plan.members.filter((member) => names.some((name) => name.split('/')[0] === member.name));
-  return plan.members.filter(
-    (member) => all === true || inUse.some((each) => each.member === member && isDueForRenewal(each, now)),
-  );
+  return plan.members.filter((member) => all === true || due.some((each) => each.member === member));
 }
 
 /** @returns undefined if the user did not confirm */
@@ -151,58 +176,3 @@ function daysOf({ days }: Options): number | undefined {
   if (finding === undefined) return Number(days);
   throw usageError(`--days: ${finding.what}`, finding.hint);
 }
-
-/** For monitoring: prints the state of each certificate, and writes metrics for Prometheus. */
-async function check(
-  { terminal, dir, now }: Context,
-  given: Options,
-  plan: Plan,
-  held: readonly ManagedCertificate[],
-  inUse: readonly CertificateInUse[],
-): Promise<ExitCode> {
-  const at = now();
-  const metricsFile = resolveOptionalPath(given.metricsFile);
-  if (metricsFile !== undefined) {
-    const { certificateMetrics, upkeepMetrics } = await import('../../../operations/upkeep/metrics.js');
-    const metrics = [await certificateMetrics(held, dir, at), await upkeepMetrics(plan, dir, at)];
-    await replaceFile(metricsFile, metrics.join(''), 0o644);
-  }
-  const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
-  const rows = [
-    ...held
-      .filter(({ name }) => !foreign.some((member) => name.startsWith(`${member}/`)))
-      .map(({ artifact, ...each }) => ({ ...each, path: artifact.path })),
-    ...inUse.map(({ name, where, certificate }) => ({
-      name,
-      certificate,
-      path: where,
-      standing: renewalStateOf(certificate, at),
-    })),
-  ];
-  if (given.json === true) terminal.json({ certificates: rows.map((each) => rowJson(each, at)) });
-  else terminal.table(rows.map(({ name, standing, certificate }) => [name, standing, daysText(certificate, at)]));
-  const count = (...standings: readonly RenewalState[]): number =>
-    rows.filter(({ standing }) => standings.includes(standing)).length;
-  if (count('expired', 'missing', 'not-yet-valid', 'revoked', 'key-differs') > 0) return exitCodes.failed;
-  return count('due') > 0 ? exitCodes.pending : exitCodes.done;
-}
-
-const daysText = (certificate: Row['certificate'], now: Date): string =>
-  certificate === undefined ? '' : `${pluralize(daysLeft(certificate, now), 'day')} left`;
-
-interface Row extends Pick<CertificateInUse, 'name' | 'certificate'> {
-  readonly standing: RenewalState;
-  readonly path: string;
-}
-
-const heldJson = (held: ManagedCertificate, now: Date): object => rowJson({ ...held, path: held.artifact.path }, now);
-
-const rowJson = ({ name, standing, certificate, path }: Row, now: Date): object => ({
-  name,
-  standing,
-  path,
-  serial: certificate?.serial,
-  notAfter: certificate?.notAfter,
-  renewAt: certificate && renewalTime(certificate),
-  daysLeft: certificate && daysLeft(certificate, now),
-});

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors.js';
 import { revokeDevice } from '../../../operations/users/revoke.js';
@@ -27,22 +28,33 @@ export async function deviceListCommand(context: Context, given: Options): Promi
   const view = await synchronizePortal(plan, dir, context.now());
   if (view.store === undefined && !view.journalRead)
     terminal.warn('neither the cluster nor the portal answers, so the list is incomplete');
-  const devices = view.devices.filter(({ user }) => given.user === undefined || user === given.user);
+  const devices = view.devices
+    .filter(({ user }) => given.user === undefined || user === given.user)
+    .map((device) => ({ ...device, overdue: hasStoppedRenewing(device, context.now()) }));
   if (given.json === true) return terminal.json({ devices });
   if (devices.length === 0 || plan.portal === undefined)
     return terminal.say('no device has a certificate from the portal');
   const time = (at: string | undefined): string => (at === undefined ? '-' : formatTimestamp(at));
-  terminal.table([
-    ['USER', 'ID', 'NAME', 'STATE', 'ADDED (UTC)', 'RENEWED (UTC)'],
-    ...devices.map((each) => [
-      each.user,
-      shortId(each),
-      each.name ?? '-',
-      each.state,
-      time(each.added),
-      time(each.renewed),
-    ]),
-  ]);
+  terminal.table(
+    [
+      ['USER', 'ID', 'NAME', 'STATE', 'ADDED (UTC)', 'RENEWED (UTC)', 'EXPIRES (UTC)'],
+      ...devices.map((each) => [
+        each.user,
+        shortId(each),
+        each.name ?? '-',
+        each.overdue && each.state === 'valid' ? 'overdue' : each.state,
+        time(each.added),
+        time(each.renewed),
+        time(each.validUntil),
+      ]),
+    ],
+    ['ADDED (UTC)'],
+  );
+  const overdue = devices.filter((each) => each.overdue).length;
+  if (overdue > 0) {
+    terminal.warn(`${pluralize(overdue, 'device')} stopped renewing`);
+    terminal.hint(renewDeviceHint);
+  }
   const old = devices.filter(({ hasOldScript, state }) => hasOldScript && ['valid', 'expired'].includes(state));
   if (old.length === 0) return;
   const contact = await readPortalEndpoint(join(dir, portalFolder(plan.portal.member)), plan.portal);

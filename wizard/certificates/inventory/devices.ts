@@ -1,0 +1,70 @@
+// The last certificate that the portal issued to each device. Changes nothing.
+
+import type { AccessHistory } from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { mapConcurrent } from '../../concurrent.js';
+import type { Plan } from '../../plan/plan.js';
+import { certificateDeviceId, type Device, listDevices } from '../../portal/records/devices.js';
+import type { IssuedCertificate, PortalRecords } from '../../portal/records/invitations.js';
+import { hasPortal, withPortalRecords } from '../../portal/records/synchronize.js';
+import { quoteIfNeeded } from '../../shown.js';
+import { dueTime, type InventoryContext, type Observation, parseValidity, type Validity } from './entry.js';
+import { unobserved } from './unobserved.js';
+
+export const renewDeviceHint =
+  "on the device, in the kit's folder: sh renew.sh --daily (Windows: renew-kit.ps1 -Daily)";
+
+/** Undefined for a device that can no longer renew. */
+const validityOf = ({ state, renewed, validUntil }: Device): Validity | undefined =>
+  (state === 'valid' || state === 'expired') && renewed !== undefined && validUntil !== undefined
+    ? parseValidity({ notBefore: renewed, notAfter: validUntil })
+    : undefined;
+
+export function hasStoppedRenewing(device: Device, now: Date): boolean {
+  const validity = validityOf(device);
+  return validity !== undefined && now >= dueTime('device', validity);
+}
+
+/** Up to this many, reading all records is fast, and does not depend on the history in DIR being current. */
+const fewDevices = 200;
+
+/** A device has a record for each day of its validity. Skips the older ones where the history shows no other device. */
+async function readLatestRecords(
+  records: PortalRecords,
+  history: AccessHistory,
+): Promise<readonly IssuedCertificate[]> {
+  const additions = history.filter(({ kind }) => kind === 'device-added');
+  if (additions.length <= fewDevices) return records.certificates();
+  const latest = await records.latestCertificates();
+  const [devices, users] = [new Set(latest.map(certificateDeviceId)), new Set(latest.map(({ name }) => name))];
+  const incomplete = new Set(
+    additions.flatMap(({ user = '', device = '' }) => (users.has(user) && !devices.has(device) ? [user] : [])),
+  );
+  if (incomplete.size > users.size / 4) return records.certificates();
+  return [...latest, ...(await mapConcurrent([...incomplete], (user) => records.certificates(user))).flat()];
+}
+
+/** @param isStoreDown avoids waiting for a cluster that is known not to respond */
+export async function observeDevices(
+  plan: Plan,
+  { dir, now }: InventoryContext,
+  isStoreDown: boolean,
+): Promise<readonly Observation[]> {
+  const { portal } = plan;
+  if (portal === undefined || !(await hasPortal(plan, dir))) return [];
+  const source = { kind: 'device', renewedBy: 'device', next: renewDeviceHint, advisory: true } as const;
+  const devices = isStoreDown
+    ? { certificate: undefined, reason: 'no member responds' }
+    : await withPortalRecords(plan, dir, async (records, { sealId }) => {
+        const history = await openHistoryFile(dir).read();
+        const [issued, revocations] = await Promise.all([readLatestRecords(records, history), records.revocations()]);
+        return listDevices({ issued, revocations, history }, portal, sealId, now());
+      }).catch(unobserved);
+  if ('reason' in devices)
+    return [{ ...source, ...devices, name: 'all devices', title: "the devices' certificates", where: 'the store' }];
+  return devices.flatMap((device) => {
+    const certificate = validityOf(device);
+    const name = `device/${device.user}/${device.id.slice(0, 8)}`;
+    return certificate ? [{ ...source, name, where: quoteIfNeeded(device.name ?? 'unnamed'), certificate }] : [];
+  });
+}

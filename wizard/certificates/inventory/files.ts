@@ -1,0 +1,120 @@
+// The CAs and certificates that are files in DIR.
+
+import { join, resolve } from 'node:path';
+import { authorityFiles, type Certificate, pathExists, readCertificate, readCertificates } from '#pki';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { readCrlSerials } from '../../artifacts/reference.js';
+import { mapConcurrent } from '../../concurrent.js';
+import { hasCluster, type Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { adminFiles } from '../../workspace/admin-files.js';
+import { pkiFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
+import { serverCaFolder } from '../../workspace/rotation-stage.js';
+import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../renew/held.js';
+import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from './entry.js';
+import { unobserved } from './unobserved.js';
+
+const readFile = (dir: string, where: string) =>
+  readCertificate(join(dir, where))
+    .then((certificate) => ({ certificate }), unobserved)
+    .then((found) => ({ ...found, where }));
+
+export const firstToExpire = (chain: readonly Certificate[]): Certificate =>
+  chain.reduce((first, each) => (each.notAfter < first.notAfter ? each : first));
+
+async function replaceCaHint(
+  plan: Plan,
+  chain: readonly Certificate[],
+  { dir, flag }: InventoryContext,
+): Promise<string> {
+  if (plan.pki.authority === 'offline-root')
+    return `renew its certificate with the offline root, then run quorate cert ca-install FILE --root FILE${flag}`;
+  if (plan.cluster.run === 'external') return 'replace the CA with the tool that runs the members';
+  if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
+  const isCompanyCa = chain.length > 1 && !(await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate)));
+  return isCompanyCa
+    ? `quorate cert rotate-ca --cert FILE --key FILE --root FILE${flag}, or quorate cert ca-request${flag}`
+    : `quorate cert rotate-ca${flag}`;
+}
+
+/** The signing CA, then the one that members still use during a rotation. Each lasts as long as its whole chain. */
+export async function observeCas(plan: Plan, context: InventoryContext): Promise<readonly Observation[]> {
+  const { dir, flag } = context;
+  const lacksCa = await needsCaImport(plan, dir);
+  return mapConcurrent([...new Set([pkiFolder, await serverCaFolder(dir)])], async (folder): Promise<Observation> => {
+    const where = lacksCa ? (await adminFiles(dir)).ca : join(folder, authorityFiles.certificate);
+    const isOld = folder !== pkiFolder;
+    const source = { kind: 'ca', name: isOld ? 'old CA' : 'cluster CA', where, renewedBy: 'administrator' } as const;
+    const chain = await readCertificates(join(dir, where)).catch(unobserved);
+    if ('reason' in chain) return { ...source, ...chain, next: `quorate doctor${flag}` };
+    // An adopted trust bundle is not a chain, and may contain CAs that are no longer used.
+    const certificate = lacksCa ? chain[0] : firstToExpire(chain);
+    return {
+      ...source,
+      certificate,
+      title: `the ${isOld ? 'old CA' : 'CA certificate'} ${certificate.commonName}`,
+      next: isOld
+        ? `distribute the new client kits, then run quorate cert rotate-ca --finish${flag}`
+        : await replaceCaHint(plan, chain, context),
+    };
+  });
+}
+
+/** Without `--yes`, a command that has no terminal uploads nothing. */
+const uploadOption = async (plan: Plan, dir: string): Promise<string> =>
+  (await runtimeFor(plan).driver.isDeployed(dir)) ? ' --yes' : '';
+
+/** The portal's CA, and its HTTPS certificate if the plan supplies one. */
+export async function observePortalFiles(plan: Plan, { dir, flag }: InventoryContext): Promise<readonly Observation[]> {
+  const { portal } = plan;
+  const at = (file: string): string => join(portalFolder(portal?.member), file);
+  if (portal === undefined || !(await pathExists(join(dir, at(portalFiles.authority))))) return [];
+  const next = `quorate apply${await uploadOption(plan, dir)}${flag}`;
+  const ca = await readFile(dir, at(portalFiles.authority));
+  const found: Observation[] = [{ ...ca, kind: 'portal-ca', name: 'portal CA', renewedBy: 'upkeep', next }];
+  if (portal.certificate !== undefined)
+    found.push({
+      ...(await readFile(dir, at(portalFiles.certificate))),
+      kind: 'supplied',
+      name: 'portal/server',
+      renewedBy: 'other-tool',
+      next: `renew ${resolve(dir, portal.certificate)}, then run ${next}`,
+      // ACME clients renew at about the time when it becomes due.
+      advisory: true,
+    });
+  return found;
+}
+
+/** The certificate that commands connect with while DIR has no CA. */
+export async function observeAdoptedClient(dir: string): Promise<Observation> {
+  const { certificate, key } = await adminFiles(dir);
+  const next = `replace ${certificate} and ${key} in ${dir} by renewed ones`;
+  return { ...(await readFile(dir, certificate)), kind: 'supplied', name: 'admin', renewedBy: 'other-tool', next };
+}
+
+/** @param managed if the caller has read them with their keys; otherwise only the certificates are read */
+export async function readFileEntries(
+  plan: Plan,
+  { dir, flag, now }: InventoryContext,
+  managed: readonly ManagedCertificate[] | undefined,
+): Promise<readonly InventoryEntry[]> {
+  const next = `quorate cert renew${await uploadOption(plan, dir)}${flag}`;
+  const entryOf = ({ name, artifact }: CertificateRef, found: Pick<Observation, 'certificate' | 'reason'>) => {
+    const member = plan.members.find((each) => name.startsWith(`${each.name}/`));
+    const source = { kind: 'file', name, where: artifact.path, renewedBy: 'upkeep', next } as const;
+    const key = artifact.kind === 'key-pair' && { keyPath: artifact.keyPath };
+    return toEntry({ ...source, ...found, ...key, ...(member && { member }) }, now());
+  };
+  if (managed !== undefined)
+    return managed.map((each) => ({ ...entryOf(each, { certificate: each.certificate }), standing: each.standing }));
+  const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
+  const { certificate: ca } = await readFile(dir, join(pkiFolder, authorityFiles.certificate));
+  return mapConcurrent(await listCertificates(plan, dir), async (each): Promise<InventoryEntry> => {
+    const found = await readFile(dir, each.artifact.path);
+    const entry = entryOf(each, found);
+    if (found.certificate === undefined) return entry;
+    if (revoked.has(found.certificate.serial)) return { ...entry, standing: 'revoked', reason: 'revoked' };
+    const isDue = entry.standing === 'current' && ca !== undefined && isLeftBehind(entry.where, found.certificate, ca);
+    return isDue ? { ...entry, standing: 'due' } : entry;
+  });
+}

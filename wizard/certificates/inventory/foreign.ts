@@ -1,0 +1,91 @@
+// Certificates on hosts that Quorate did not set up: members that another tool runs, and Kubernetes API servers.
+
+import { type LeafProfile, parseCertificate } from '#pki';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { WizardError } from '../../errors.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
+import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
+import { type InventoryContext, type Observation, parseValidity } from './entry.js';
+import { fetchServedCertificates } from './served.js';
+import { unobserved } from './unobserved.js';
+
+/** The profile of each certificate, by its path in kubeadm's folder. */
+export const kubeadmProfiles: Readonly<Record<string, LeafProfile>> = {
+  'etcd/server.crt': 'server',
+  'etcd/peer.crt': 'peer',
+  'etcd/healthcheck-client.crt': 'healthcheck-client',
+  'apiserver-etcd-client.crt': 'apiserver-etcd-client',
+};
+
+/** A host that only runs etcd may lack the API server's. @throws WizardError `host-failed`, `host-unfit` */
+export async function readKubeadmFiles(shell: RootShell, folder: string, { name }: Member, signal: AbortSignal) {
+  const files = await readHostFiles(shell, folder, Object.keys(kubeadmProfiles), signal);
+  if (files.has('etcd/server.crt')) return files;
+  throw new WizardError('host-unfit', `${name}: ${folder}/etcd/server.crt does not exist`, {
+    hint: 'set cluster.kubeadm.pki in the plan',
+  });
+}
+
+function parseHostFile(pem: Buffer, where: string): Pick<Observation, 'certificate' | 'reason'> {
+  try {
+    return { certificate: parseCertificate(pem, where) };
+  } catch (error) {
+    return unobserved(error);
+  }
+}
+
+/** @param mayAsk whether ssh and sudo may prompt */
+export async function observeForeignMember(
+  plan: Plan,
+  context: InventoryContext,
+  member: Member,
+  mayAsk: boolean,
+): Promise<readonly Observation[]> {
+  const { dir, flag, signal } = context;
+  const { layout, texts } = runtimeFor(plan);
+  const folder = layout.kubeadmPki;
+  const ownWay = folder === undefined ? texts.deliver(dir, flag) : `quorate cert renew --yes${flag}`;
+  const otherWay =
+    folder === undefined ? 'renew it with the tool that issued it' : `on ${member.name}: kubeadm certs renew all`;
+  const renewal: Pick<Observation, 'member' | 'renewedBy' | 'next'> =
+    ownWay === undefined || (await needsCaImport(plan, dir))
+      ? { member, renewedBy: 'other-tool', next: otherWay }
+      : { member, renewedBy: folder === undefined ? 'administrator' : 'upkeep', next: ownWay };
+  const served = (await fetchServedCertificates(member, signal)).map(
+    (each): Observation => ({ ...each, ...renewal, kind: 'served' }),
+  );
+  if (folder === undefined) return served;
+  const files = await openRootShell(plan, member, context, mayAsk)
+    .then((shell) => readKubeadmFiles(shell, folder, member, signal))
+    .catch(unobserved);
+  const onHost = Object.entries(kubeadmProfiles).flatMap(([path, profile]): Observation[] => {
+    const [name, where] = [`${member.name}/${profile}`, `${member.name}:${folder}/${path}`];
+    const pem = 'reason' in files ? undefined : files.get(path);
+    const found = 'reason' in files ? files : pem && parseHostFile(pem, where);
+    if (found === undefined) return [];
+    const advisory = found.certificate === undefined;
+    const port = served.find((each) => each.name === name);
+    if (port !== undefined && (advisory || port.certificate?.serial === found.certificate?.serial)) return [];
+    return [{ ...found, ...renewal, kind: 'kubeadm', name: port ? `${name} (file)` : name, where, advisory }];
+  });
+  return [...served, ...onHost];
+}
+
+/** The copies of the API server's certificate, as recorded when they were delivered. */
+export async function observeControlPlane(plan: Plan, { dir, flag }: InventoryContext): Promise<Observation[]> {
+  const commands = `quorate cert renew${flag} && quorate kubeadm${flag}`;
+  return (await controlPlaneCopiesInUse(plan, dir)).map(([host, copy]) => ({
+    kind: 'control-plane',
+    certificate: { serial: copy.serial, ...parseValidity(copy) },
+    ...(host === manualCopyHost
+      ? {
+          name: 'API server',
+          where: 'the copy of kubeadm/ that was handed out',
+          renewedBy: 'administrator',
+          next: `${commands}, and copy the files as it says`,
+        }
+      : { name: `API server on ${host}`, where: host, renewedBy: 'upkeep', next: `${commands} --yes` }),
+  }));
+}

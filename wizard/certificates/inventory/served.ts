@@ -1,0 +1,126 @@
+// What the members and the portal present in a TLS handshake.
+
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseServedChain } from '#pki';
+import { mapConcurrent } from '../../concurrent.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../store/handshake.js';
+import { portalFiles, portalFolder } from '../../workspace/layout.js';
+import { endpointText } from '../verify/live.js';
+import { dueTime, type InventoryContext, type InventoryEntry, type Observation } from './entry.js';
+import { unobserved } from './unobserved.js';
+
+type Served = Pick<Observation, 'where' | 'certificate' | 'reason'>;
+
+/** Peer ports are often closed to administrators, which must not hold up every report. */
+const comparisonTimeoutMs = 2_000;
+/** How long a server may take to load a changed file. */
+const reloadMs = 5_000;
+const reloadPollMs = 250;
+
+export async function fetchServed(attempt: ConnectionAttempt): Promise<Served> {
+  const where = endpointText(attempt.endpoint);
+  const [leaf] = (await tlsHandshake(attempt)).chain;
+  if (leaf === undefined) return { where, certificate: undefined, reason: 'no TLS response' };
+  try {
+    return { where, certificate: parseServedChain([leaf.raw], where)[0] };
+  } catch (error) {
+    return { where, ...unobserved(error) };
+  }
+}
+
+export function endpointOfUrl(url: string): Endpoint {
+  const { hostname, port } = new URL(url);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 443) };
+}
+
+const portsOf = ({ name, host, clientPort, peerPort }: Member) => [
+  { name: `${name}/server`, endpoint: { host, port: clientPort } },
+  { name: `${name}/peer`, endpoint: { host, port: peerPort } },
+];
+
+/** What a member presents at its client and peer ports. */
+export const fetchServedCertificates = (member: Member, signal: AbortSignal) =>
+  mapConcurrent(portsOf(member), async ({ name, endpoint }) => ({
+    name,
+    ...(await fetchServed({ endpoint, signal })),
+  }));
+
+/** The name of the entry for a server that was not seen to present its file in DIR. */
+export const servedName = (file: string): string => `${file} (served)`;
+
+interface Server extends Pick<Observation, 'name' | 'next' | 'member'> {
+  readonly endpoint: Endpoint;
+  /** Whether changed files reach it without a manual step. */
+  readonly isManaged: boolean;
+}
+
+/** Nothing if the server presents the file, whose entry then stands for both. */
+async function compareWithFile(
+  { endpoint, isManaged, ...server }: Server,
+  file: InventoryEntry | undefined,
+  { dir, signal, now }: InventoryContext,
+): Promise<Observation[]> {
+  if (file?.certificate === undefined) return [];
+  const changedAt = (await stat(join(dir, file.where)).catch(() => undefined))?.mtimeMs ?? 0;
+  const deadline = isManaged ? Math.min(changedAt, Date.now()) + reloadMs : 0;
+  for (;;) {
+    const served = await fetchServed({ endpoint, signal, timeoutMs: comparisonTimeoutMs });
+    const { certificate } = served;
+    if (certificate?.serial === file.certificate.serial) return [];
+    if (certificate === undefined || now() < dueTime('served', certificate) || Date.now() >= deadline) {
+      const renewedBy = isManaged ? 'upkeep' : 'administrator';
+      const name = servedName(server.name);
+      const title = `the certificate that ${server.name} presents at ${served.where}`;
+      return [{ ...server, ...served, kind: 'served', name, title, renewedBy, advisory: certificate === undefined }];
+    }
+    await delay(reloadPollMs, undefined, { signal });
+  }
+}
+
+/** Compares members that should use files of DIR with those files. */
+export async function observeOwnMembers(
+  plan: Plan,
+  context: InventoryContext,
+  members: readonly Member[],
+  files: readonly InventoryEntry[],
+): Promise<readonly Observation[]> {
+  const { dir, flag } = context;
+  const { driver, texts } = runtimeFor(plan);
+  const [isManaged, isDeployed] = [await driver.isManaged(dir), await driver.isDeployed(dir)];
+  const servers = members.flatMap((member) => {
+    const next = isDeployed
+      ? `quorate deploy --certificates${flag}`
+      : (texts.deliver(dir, flag, member) ?? `quorate doctor${flag}`);
+    return portsOf(member).map((port) => ({ ...port, member, next, isManaged }));
+  });
+  const fileOf = (server: Server) => files.find(({ name }) => name === server.name);
+  return (await Promise.all(servers.map((server) => compareWithFile(server, fileOf(server), context)))).flat();
+}
+
+/** Behind a reverse proxy, clients only see the proxy's certificate. */
+export async function observePortal(
+  { portal }: Plan,
+  context: InventoryContext,
+  files: readonly InventoryEntry[],
+): Promise<readonly Observation[]> {
+  if (portal === undefined) return [];
+  const { signal, flag } = context;
+  const { host, port, member, url } = portal;
+  const path = join(portalFolder(member), portalFiles.certificate);
+  const file = files.find(({ where }) => where === path);
+  if (url !== undefined) {
+    const served = await fetchServed({ endpoint: endpointOfUrl(url), signal, timeoutMs: comparisonTimeoutMs });
+    if (served.certificate !== undefined && served.certificate.serial === file?.certificate?.serial) return [];
+    const next = "renew it in the reverse proxy's configuration";
+    return [{ ...served, kind: 'served', name: 'portal/proxy', renewedBy: 'other-tool', next, advisory: true }];
+  }
+  const next =
+    member === undefined
+      ? `copy ${join(context.dir, portalFolder())} to where the portal runs, or restart it`
+      : `quorate deploy --certificates${flag}`;
+  return compareWithFile({ name: 'portal/server', endpoint: { host, port }, next, isManaged: true }, file, context);
+}

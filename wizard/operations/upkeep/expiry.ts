@@ -1,0 +1,35 @@
+// Reports the certificates that are still due after upkeep has renewed what it can.
+
+import { quoteShellIfNeeded } from '#templates';
+import {
+  describeEntry,
+  formatWarnings,
+  type InventoryContext,
+  type InventoryEntry,
+  needsRenewal,
+} from '../../certificates/inventory/entry.js';
+import { WizardError } from '../../errors.js';
+import type { UpkeepJob } from './task.js';
+
+/** Hints always name DIR, because they are read in a log. */
+export const inventoryContextOf = ({ context }: UpkeepJob): InventoryContext => ({
+  ...context,
+  flag: ` --dir ${quoteShellIfNeeded(context.dir)}`,
+});
+
+function failsUpkeep(entry: InventoryEntry): boolean {
+  if (!needsRenewal(entry) || entry.advisory === true) return false;
+  // One that has expired, or is short-lived, may have been meant to.
+  return entry.kind !== 'single' || (entry.standing === 'due' && entry.renewedBy === 'administrator');
+}
+
+export function reportExpiry(job: UpkeepJob, entries: readonly InventoryEntry[]): void {
+  for (const entry of entries.filter(failsUpkeep))
+    job.failed(
+      new WizardError(entry.kind === 'ca' ? 'rotation' : 'key-elsewhere', describeEntry(entry), { hint: entry.next }),
+    );
+  const others = entries.filter(
+    (entry) => !failsUpkeep(entry) && (needsRenewal(entry) || entry.standing === 'unknown'),
+  );
+  for (const line of formatWarnings(others, inventoryContextOf(job).flag)) job.warn(line);
+}
