@@ -3,27 +3,10 @@ import { join } from 'node:path';
 import { findInPath } from '../../wizard/find-in-path.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
-import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode } from './node.js';
+import { eventually, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers } from './servers.js';
-
-/** There is no provisioner. */
-async function addVolumes({ run, shell }: KubernetesNode, count: number): Promise<void> {
-  const node = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['node1'] }] };
-  const items = Array.from({ length: count }, (_, at) => ({
-    apiVersion: 'v1',
-    kind: 'PersistentVolume',
-    metadata: { name: `volume-${at}` },
-    spec: {
-      capacity: { storage: '8Gi' },
-      accessModes: ['ReadWriteOnce'],
-      local: { path: `/var/lib/volume-${at}` },
-      nodeAffinity: { required: { nodeSelectorTerms: [node] } },
-    },
-  }));
-  await run(`mkdir ${items.map(({ spec }) => spec.local.path).join(' ')}`);
-  await shell(`echo '${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}' | kubectl create -f -`);
-}
+import { addVolumes } from './volumes.js';
 
 const planOf = (engine: string): string => `version: 1
 cluster:

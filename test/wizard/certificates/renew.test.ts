@@ -21,7 +21,10 @@ test('what has less than 30 days left is due, is said so to monitoring, and is r
   const metrics = read(cluster, 'q.prom').trim().split('\n');
   for (const line of metrics) t.regex(line, /^(# (HELP|TYPE) \w+ .+|\w+\{(\w+="[^"]*",?)+\} [\d.]+|)$/);
   const ends = metrics.filter((line) => line.startsWith('quorate_certificate_not_after_timestamp_seconds{'));
-  t.is(ends.length, 4);
+  t.deepEqual(
+    ends.map((line) => /name="([^"]*)/.exec(line)?.[1]),
+    ['root', 'app', 'm1/server', 'm1/peer', 'cluster CA'],
+  );
 
   const key = read(cluster, `${server}.key`);
   const dry = await cluster.run(['cert', 'renew', '--dry-run']);

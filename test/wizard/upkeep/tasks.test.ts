@@ -65,6 +65,10 @@ judge('openssl', 'etcdctl').test('certificates are renewed, a backup is saved, a
     env: { ...process.env, ETCDCTL_API: '3' },
   });
 
+  // The clients have taken their new files.
+  const previous = stderr.match(/(?<=quorate cert revoke )\w+/g) ?? [];
+  t.is(previous.length, 4);
+  t.is((await cluster.run(['cert', 'revoke', ...previous, '--reason', 'superseded', '--yes'])).code, 0);
   const again = await cluster.run(['upkeep']);
   t.deepEqual([again.code, again.stdout, again.stderr], [0, 'nothing is due\n', '']);
   t.deepEqual(readdirSync(cluster.at('backups')), [backup]);

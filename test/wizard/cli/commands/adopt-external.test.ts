@@ -5,7 +5,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../../certificates.js';
@@ -13,6 +13,7 @@ import { opensslFiles } from '../../../hand-made-etcd.js';
 import { until } from '../../../interop/until.js';
 import { judge } from '../../../judges.js';
 import { freePorts } from '../../../ports.js';
+import { ageWithOpenssl, checkExpiryCase, siteAt } from '../../certificates/expiry-cases.js';
 import { kubeadmManifest } from '../../restore/kubeadm-manifest.js';
 import { runHere } from './quorate.js';
 
@@ -156,6 +157,28 @@ judges.test("kubeadm's certificates are renewed in its folder, with their keys a
   const due = await run('upkeep', 90);
   t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
   t.false(serials().some((serial) => second.includes(serial)));
+});
+
+judges.test("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
+  t.timeout(300_000);
+  const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
+  await run(adopt);
+  const age = async (file: string) => ageWithOpenssl(join(pki, `${file}.crt`), join(pki, 'ca'));
+  await age('../apiserver-etcd-client');
+  t.regex(
+    (await run('upkeep')).stderr,
+    /node1\/apiserver-etcd-client .* expires .*\nhint: on node1: kubeadm certs renew/,
+  );
+  await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
+  await done('apply');
+  t.regex(await done('cert list --expires-within 30'), /warning: the certificate of node1\/apiserver-etcd-client/);
+  t.regex(await done('upkeep'), /renewed the certificates on the host of node1/);
+  for (const file of ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'])
+    await checkExpiryCase(t, siteAt(dir), { name: `node1/${basename(file)}`, age: () => age(file) });
+  t.is((await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1')).stdout, 'OK\n');
+
+  await writeFile(join(pki, 'healthcheck-client.crt'), 'damaged');
+  t.regex(await done('cert renew --check'), /^node1\/healthcheck-client +unknown/m);
 });
 
 judges.test('a restore is refused while the cluster has members that joined after the adoption', async (t) => {

@@ -1,0 +1,107 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import {
+  applyLongAgo,
+  caCase,
+  checkExpiryCase,
+  dirCases,
+  fileCase,
+  type Site,
+  servedCase,
+  shortCa,
+} from '../wizard/certificates/expiry-cases.js';
+import { eventually, nodeAddress, onKubernetes, startKubelet, startNode } from './node.js';
+import { type AdminMachine, adminIn, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { addVolumes } from './volumes.js';
+
+async function oldSite(t: ExecutionContext, network: AdminMachine, plan: string) {
+  const { dir, quorate, done } = await adminIn(t, withCommandHost(t, network));
+  await writeFile(join(dir, 'quorate.yaml'), `version: 1\n${plan}\naccess: { users: [{ name: app }] }\n${shortCa}`);
+  await applyLongAgo(dir);
+  await done('cert', 'renew', '--all');
+  const site: Site = {
+    dir,
+    run: (line, ...words) => quorate(...line.split(' '), ...words),
+    deliver: () => done('deploy', '--certificates', '--yes'),
+  };
+  return { site, done };
+}
+
+const memberCases = (name: string) => [
+  fileCase(`${name}/server`),
+  servedCase(`${name}/server`),
+  servedCase(`${name}/peer`),
+];
+
+onServers.serial('every report names a certificate that is due, and its hint renews it: systemd', async (t) => {
+  t.timeout(1_200_000);
+  const network = await bootServers(t, 1);
+  const [{ address }] = network.servers;
+  const { site, done } = await oldSite(
+    t,
+    network,
+    `cluster: { name: demo, run: systemd }
+members: [{ name: m1, host: ${address} }]
+upkeep: { onHosts: true }
+portal: { host: ${address}, member: m1 }`,
+  );
+  await done('deploy', '--yes');
+  const portal = servedCase('members/m1/etc/quorate/portal/server', 'portal/server');
+  for (const each of [...dirCases, ...memberCases('m1'), fileCase('m1/admin'), portal, caCase])
+    await checkExpiryCase(t, site, each);
+});
+
+onKubernetes.serial('every report names a certificate that is due, and its hint renews it: static pod', async (t) => {
+  t.timeout(1_200_000);
+  const network = await bootServers(t, 0);
+  await startKubelet(t, network);
+  const { site, done } = await oldSite(
+    t,
+    network,
+    `cluster: { name: demo, run: static-pod, engine: etcd, image: localhost/etcd:3.5 }
+members: [{ name: m1, host: ${nodeAddress} }]`,
+  );
+  await done('deploy', '--yes');
+  for (const each of [...dirCases, ...memberCases('m1'), caCase]) await checkExpiryCase(t, site, each);
+});
+
+onKubernetes.serial('every report names a certificate that is due, and its hint renews it: StatefulSet', async (t) => {
+  t.timeout(1_200_000);
+  const network = await bootServers(t, 0);
+  const node = await startNode(t, network);
+  await node.init();
+  await addVolumes(node, 1);
+  const { site, done } = await oldSite(
+    t,
+    network,
+    `cluster: { name: demo, run: statefulset, engine: etcd, image: localhost/etcd:3.5 }
+members: [{ name: demo-0, host: demo-0.demo.default.svc }]`,
+  );
+  // A changed annotation makes the kubelet update the Secret at once.
+  const shell = (line: string) =>
+    node.shell(
+      `${line}\nkubectl rollout status statefulset/demo --timeout=240s\nkubectl annotate --overwrite pod/demo-0 at=${Date.now()}`,
+    );
+  const deliver = async () => {
+    // Any command that changes DIR renders the Secret.
+    await done('cert', 'renew', 'root');
+    await shell(`kubectl apply -f ${site.dir}/kubernetes`);
+  };
+  await done('apply');
+  await deliver();
+  let applied = '';
+  const rotate = (line: string) =>
+    eventually(async () => {
+      const { code, stderr } = await site.run(line);
+      if (code !== 1) return;
+      const secret = await readFile(join(site.dir, 'kubernetes/secret.yaml'), 'utf8');
+      if (secret !== applied) await shell(/kubectl apply -f [^;\n]*/.exec(stderr)?.[0] ?? 'false');
+      applied = secret;
+      throw new Error(stderr);
+    }, 400);
+  const ca = { ...caCase, after: () => rotate('cert rotate-ca').then(() => rotate('cert rotate-ca --finish --yes')) };
+  for (const each of [...memberCases('demo-0'), ...dirCases, ca])
+    await checkExpiryCase(t, { ...site, shell, deliver }, each);
+});
