@@ -139,7 +139,7 @@ export async function resolveEffectiveSettings(
   const file = await files.follow(path, 'configuration', launch);
   if ('text' in file) {
     const read = readConfiguration(file, files, launch, release);
-    return { member: read.member, findings: [...findings, ...read.findings] };
+    return { member: { ...read.member, configFile: path }, findings: [...findings, ...read.findings] };
   }
   if (file.isMissing && launch.isInstalled)
     findings.push(doctorErrorFinding('settings-refused', where, `${path} does not exist`, 'create it'));

@@ -14,6 +14,7 @@ import { resolveEffectiveSettings } from './effective.js';
 import { isReleaseBefore } from './etcd-flags.js';
 import { type ConfiguredMember, listenUrls } from './member.js';
 import { referencedFileFindings } from './named-files.js';
+import { permissionFindings } from './permissions.js';
 import { podRule } from './pods.js';
 import { settingsRules, unauthenticatedUrls } from './rules.js';
 import { SourceFiles } from './sources/files.js';
@@ -86,6 +87,9 @@ async function includedRefusals({
   }
 }
 
+const incompleteHint =
+  'add any missing files to the command and render templates, or check the running member: quorate doctor --endpoints URL';
+
 /** Reports what was left unchecked, so that such a file never passes. */
 function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
   const { settings, where, gaps, release } = member;
@@ -95,7 +99,7 @@ function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
     ({ scheme, text }) => !isResolved(scheme || text),
   );
   return [
-    ...gaps.map((gap) => doctorWarningFinding('settings-incomplete', where, gap)),
+    ...gaps.map((gap) => doctorWarningFinding('settings-incomplete', where, gap, incompleteHint)),
     ...[...placeholders].map((name) => doctorErrorFinding('placeholder', where, `placeholder ${name}`)),
     ...(open.length === 0
       ? []
@@ -129,6 +133,7 @@ async function checkMember(
     ...refusals.filter((each) => isSupported || !isEtcdOnly(each)),
     ...[...settingsRules, podRule].flatMap((rule) => rule(member)),
     ...(await referencedFileFindings(member, files, options.now)),
+    ...(await permissionFindings(member)),
     ...uncheckedFindings(member),
   ];
   const own = files.findings.filter(({ where }) => where === launch.where || where === member.where);

@@ -12,6 +12,8 @@ export interface ConfiguredMember {
   readonly settings: MemberFlagValues;
   /** Whether they come from a configuration file. */
   readonly isFromFile: boolean;
+  /** That file, as the member names it. */
+  readonly configFile?: string;
   /** Undefined if it is unknown, and for the included store. */
   readonly release: EtcdVersion | undefined;
   /** Why some settings could not be read. If there are any gaps, an absent setting proves nothing. */

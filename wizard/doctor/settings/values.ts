@@ -24,10 +24,22 @@ const maxValueLength = 64 * 1024;
 export const limitValueLength = (value: string): string =>
   value.length > maxValueLength ? unresolvedMarker('too long') : value;
 
+const logic = /\{%[^{}]*%\}|\{\{-? *(?:if|else|end|range|with|define|\/\*)[^{}]*\}\}|^[ \t]*\{\{-[^{}]*\}\}[ \t]*$/gm;
+
+/** Marks a condition or loop within a value. Removing only its tags would join the branches: `newexisting`. */
+function markInlineLogic(line: string): string {
+  const tags = [...line.matchAll(logic)];
+  const [first, last] = [tags[0], tags.at(-1)];
+  if (first === undefined || last === undefined || first === last || !/^\W+end/.test(last[0])) return line;
+  const before = line.slice(0, first.index);
+  const isValue = /\S/.test(before.slice(-1)) || (before.trim() !== '' && tags.length > 2);
+  return isValue ? before + unresolvedMarker('template') + line.slice(last.index + last[0].length) : line;
+}
+
 /** Replaces the expressions of Jinja, Helm and ERB, and placeholders such as `<NODE_NAME>`. */
 export function markTemplateValues(text: string): { readonly text: string; readonly hasTemplateLogic: boolean } {
-  const logic = /\{%[^{}]*%\}|\{\{-? *(?:if|else|end|range|with|define|\/\*)[^{}]*\}\}|^[ \t]*\{\{-[^{}]*\}\}[ \t]*$/gm;
-  const withoutLogic = text.replace(logic, '');
+  const withoutComments = text.replace(/(?<!\$)\{#[^#]*#\}/g, '');
+  const withoutLogic = withoutComments.replace(/.+/g, markInlineLogic).replace(logic, '');
   const marked = withoutLogic
     .replace(/\{\{([^{}\n]*)\}\}|<%=([^<>%\n]*)%>/g, (_, curly?: string, erb?: string) =>
       unresolvedMarker(curly ?? erb ?? ''),
@@ -35,5 +47,5 @@ export function markTemplateValues(text: string): { readonly text: string; reado
     .replace(/(?<!<)<([A-Za-z][\w -]{0,60}\w)>|\b(YOUR[-_][A-Z0-9_-]+)/g, (_, angled?: string, named?: string) =>
       placeholderMarker(angled ?? named ?? ''),
     );
-  return { text: marked, hasTemplateLogic: withoutLogic !== text };
+  return { text: marked, hasTemplateLogic: withoutLogic !== withoutComments };
 }

@@ -13,6 +13,10 @@ const indented = (text: string, spaces: number): string => text.trimEnd().replac
 const deployment = (container: string): string =>
   `kind: Deployment\nspec:\n  template:\n    spec:\n      containers:\n        - image: ${image}\n${indented(container, 10)}\n`;
 
+const service = (lines: string): string => `services:\n  a:\n${indented(lines, 4)}\n`;
+const local = `image: ${image}\nenvironment: [ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379, ETCD_ADVERTISE_CLIENT_URLS=${advertise}]`;
+const opening = service(`environment: { ETCD_LISTEN_CLIENT_URLS: "${listen}" }`);
+
 /** Each has an etcd that is open to the network. Only the first file is given. */
 const open: Readonly<Record<string, Files>> = {
   'a unit with one dash': { 'a.service': unit(`ExecStart=/usr/bin/etcd ${flags.replaceAll('--', '-')}`) },
@@ -75,6 +79,33 @@ const open: Readonly<Record<string, Files>> = {
   'a mounted file in a Compose file': {
     'a.yml': `services:\n  a:\n    image: ${image}\n    command: etcd --config-file /c/b.yml\n    volumes: [./conf:/c]\n`,
     'conf/b.yml': configuration,
+  },
+  'the override of a Compose file': { 'docker-compose.yml': service(local), 'docker-compose.override.yml': opening },
+  'an override that is given alone': { 'compose.override.yaml': opening, 'compose.yaml': service(local) },
+  'the files of COMPOSE_FILE': { 'a.yml': service(local), 'b.yml': opening, '.env': 'COMPOSE_FILE=a.yml:b.yml' },
+  'an override that replaces the command and resets the variables': {
+    'compose.yml': service(`${local}\ncommand: [etcd, --unknown]`),
+    'compose.override.yml': service(`command: etcd ${flags}\nenvironment: !reset {}`),
+  },
+  'an override that replaces the variables': {
+    'compose.yml': service(`${local}\ncommand: etcd ${flags}`),
+    'compose.override.yml': service('environment: !override [A=1]'),
+  },
+  'an override that replaces a mount': {
+    'compose.yml': service(`image: ${image}\ncommand: etcd --config-file /c/b.yml\nvolumes: [./old:/c]`),
+    'compose.override.yml': service('volumes: [./new:/c]'),
+    'new/b.yml': configuration,
+  },
+  'an unknown image whose entry point is replaced': {
+    'a.yml': service(`image: example/db\nentrypoint: etcd ${flags}`),
+  },
+  'a command that waits in a loop': {
+    'a.yml': service(
+      `image: ${image}\ncommand: bash -c 'until nslookup a &>/dev/null; do sleep 1; done; etcd ${flags}'`,
+    ),
+  },
+  'a manifest above 1 MiB': {
+    'a.yaml': `kind: Secret\ndata: { a: ${'A'.repeat(1_100_000)} }\n---\n${deployment(`command: [sh, -c, "etcd ${flags}"]`)}`,
   },
   "Bitnami's image": {
     'a.yml': 'services:\n  a:\n    image: bitnami/etcd:3.5\n    environment: [ALLOW_NONE_AUTHENTICATION=yes]\n',
@@ -151,6 +182,13 @@ const notUnderstood: Readonly<Record<string, Files>> = {
     'a.j2': unit('ExecStart=etcd --name {{ name }} {% if a %}--enable-pprof{% endif %}'),
   },
   'an image with an unknown entry point': { 'a.yml': 'services:\n  a:\n    image: example/etcd\n' },
+  'a command for an unknown entry point': {
+    'a.yml': service('image: example/db\ncommand: etcd --listen-client-urls http://127.0.0.1:2379'),
+  },
+  'arguments for an unknown entry point': {
+    'a.sh': 'docker run example/db etcd --listen-client-urls http://127.0.0.1:2379',
+  },
+  'a Compose project with a missing file': { 'a.yml': service(`image: ${image}`), '.env': 'COMPOSE_FILE=a.yml:b.yml' },
   'variables from a Secret': { 'a.yaml': deployment('envFrom: [{ secretRef: { name: a } }]') },
 };
 
@@ -160,6 +198,39 @@ for (const [what, files] of Object.entries(notUnderstood))
     t.is(found[0]?.severity, 'warning');
     t.true(members.every(({ starts }) => starts === null));
   });
+
+test('a given Compose file is merged into the one before it, unless it is complete', async (t) => {
+  const files = { 'a.yml': service(local), 'b.yml': opening, 'c.yml': service(local) };
+  const { members } = await examine(t, files, { given: Object.keys(files) });
+  t.deepEqual(
+    members.map(({ where, anonymousUrls }) => [basename(where), ...anonymousUrls]),
+    [
+      ['a.yml + b.yml (service a)', listen],
+      ['c.yml (service a)', 'http://127.0.0.1:2379'],
+    ],
+  );
+});
+
+test('what is not understood beside a valid service is reported', async (t) => {
+  for (const more of [`  b: { image: "${image}", entrypoint: /start.sh }`, 'include: [b.yml]'])
+    t.deepEqual(problemsOf(await examine(t, service(`image: ${image}`) + more)), ['settings-incomplete']);
+});
+
+test('a template of an environment file is checked as far as it is known', async (t) => {
+  for (const line of [
+    'ETCD_INITIAL_CLUSTER_STATE={% if joins %}existing{% else %}new{% endif %}',
+    '{# more #}\n{% for each in more %}\n{{ each.name }}={{ each.text }}\n{% endfor %}',
+    '{{ more }}',
+  ]) {
+    const report = await examine(t, { 'etcd.env.j2': variables + line });
+    t.like(report.members, [{ starts: null, anonymousUrls: [listen] }], line);
+    t.deepEqual(problemsOf(report), ['without-tls', 'settings-incomplete']);
+  }
+});
+
+test('the error for a large file states the limit', async (t) => {
+  await t.throwsAsync(examine(t, '#'.repeat(1_100_000)), { message: /too large: .* 1 MiB/ });
+});
 
 test('a unit and the copy of its environment file are checked as one member', async (t) => {
   const files = {

@@ -1,8 +1,9 @@
 // Finds etcd in a command line, behind shells, `env`, `docker run` and the like.
 
 import { basename } from 'node:path';
+import { doctorWarningFinding } from '../../finding.js';
 import { isResolved, unresolvedMarker } from '../values.js';
-import { enterContainer, parseDockerRun, parseMount } from './container.js';
+import { type Container, enterContainer, mayRunMember, parseDockerRun, parseMount } from './container.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import {
   type LaunchContext,
@@ -34,6 +35,7 @@ const wrappers = [
   'chpst',
   'node',
 ];
+const userSwitchers = ['sudo', 'gosu', 'su-exec', 'chpst'];
 const shells = ['sh', 'bash', 'dash', 'ash', 'zsh'];
 const runtimes = ['docker', 'podman', 'nerdctl'];
 
@@ -68,7 +70,8 @@ export async function findLaunchesInCommand(
       .slice(0, start)
       .map(parseAssignment)
       .filter((pair) => pair !== undefined);
-    return start < 0 ? [] : findLaunchesInCommand(args.slice(start), withVariables(context, variables), files);
+    const inner = userSwitchers.includes(name) ? { ...context, account: undefined } : context;
+    return start < 0 ? [] : findLaunchesInCommand(args.slice(start), withVariables(inner, variables), files);
   }
   if (runtimes.includes(name) && args.includes('run'))
     return launchesOfRun(args.slice(args.indexOf('run') + 1), context, files);
@@ -118,8 +121,29 @@ async function launchesOfRun(
   );
   const container = {
     image,
-    command: [...values('--entrypoint'), ...command],
+    entryPoint: values('--entrypoint').length === 0 ? undefined : values('--entrypoint').filter(Boolean),
+    command,
     mounts: values('-v', '--volume').map((text) => parseMount(text, '.')),
   };
-  return findLaunchesInCommand(...enterContainer(container, withVariables(context, variables)), files);
+  return findLaunchesInContainer(container, withVariables(context, variables), files);
+}
+
+export async function findLaunchesInContainer(
+  container: Container,
+  context: LaunchContext,
+  files: SourceFiles,
+): Promise<ProcessLaunch[]> {
+  const [words, inner] = enterContainer(container, context);
+  const launches = await findLaunchesInCommand(words, inner, files);
+  // Otherwise it would go unmentioned beside the members that were understood.
+  if (launches.length === 0 && mayRunMember(container.image, words, context))
+    files.findings.push(
+      doctorWarningFinding(
+        'settings-incomplete',
+        context.where,
+        `whether and how ${words[0]} starts etcd is unknown`,
+        'check the running member: quorate doctor --endpoints URL',
+      ),
+    );
+  return launches;
 }

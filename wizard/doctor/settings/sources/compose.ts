@@ -4,20 +4,20 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { asRecord } from '../../../input.js';
 import { limitValueLength, unresolvedMarker } from '../values.js';
-import { findLaunchesInCommand } from './command.js';
-import { enterContainer, type Mount, parseMount } from './container.js';
+import { findLaunchesInContainer } from './command.js';
+import { readComposeServices } from './compose-merge.js';
+import { type Mount, parseMount } from './container.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import {
   type Environment,
   type LaunchContext,
   type ProcessLaunch,
-  parseAssignment,
   withUnresolvedInput,
   withVariables,
   type YamlMapping,
 } from './launch.js';
 import { splitCommand } from './shell-words.js';
-import { asStringList, readYamlDocuments } from './yaml.js';
+import { asStringList } from './yaml.js';
 
 const variablesOf = (text: string): Environment =>
   new Map(Object.entries(parseEnv(text)).map(([name, value]) => [name, String(value)]));
@@ -53,34 +53,35 @@ async function launchesOfService(
         ? withVariables(context, variablesOf(fill(file.text)))
         : withUnresolvedInput(context, `${path} ${file.reason}`);
   }
-  const pairs = Array.isArray(service.environment)
-    ? asStringList(service.environment).map((entry) => parseAssignment(entry) ?? ([entry, null] as const))
-    : Object.entries(asRecord(service.environment));
+  const pairs = Object.entries(asRecord(service.environment));
   const variables = pairs.map(([name, value]) => [name, fill(String(value ?? `$${name}`))] as const);
   const container = {
     image: fill(String(service.image ?? '')),
-    command: [...words(service.entrypoint), ...words(service.command)],
-    mounts: [service.volumes ?? []].flat().map((volume) => mountOf(volume, fill)),
+    entryPoint: service.entrypoint === undefined || service.entrypoint === null ? undefined : words(service.entrypoint),
+    command: words(service.command),
+    // Of two mounts with the same target, the later file's applies.
+    mounts: [service.volumes ?? []]
+      .flat()
+      .map((volume) => mountOf(volume, fill))
+      .reverse(),
   };
-  return findLaunchesInCommand(...enterContainer(container, withVariables(context, variables)), files);
+  return findLaunchesInContainer(container, withVariables(context, variables), files);
 }
 
 export async function findLaunchesInCompose(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
-  const [document = {}] = readYamlDocuments(file, files, 'yaml-invalid', '1.2') ?? [];
   const folder = dirname(file.path);
   const dotenv = variablesOf((await files.at(join(folder, '.env')))?.text ?? '');
   const launches: ProcessLaunch[] = [];
-  // The first version of the format has its services at the top.
-  for (const [name, service] of Object.entries(asRecord(document.services ?? document))) {
+  for (const { where, settings, gaps } of await readComposeServices(file, dotenv, files)) {
     const context: LaunchContext = {
-      where: `${file.name} (service ${name})`,
+      where,
       environment: new Map(),
-      gaps: file.gaps,
+      gaps,
       locate: (path) => (isAbsolute(path) ? path : join(folder, path)),
       isInstalled: false,
       depth: 0,
     };
-    launches.push(...(await launchesOfService(asRecord(service), dotenv, context, files)));
+    launches.push(...(await launchesOfService(settings, dotenv, context, files)));
   }
   return launches;
 }

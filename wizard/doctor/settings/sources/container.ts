@@ -49,25 +49,39 @@ const bitnamiDefaults = {
 
 export interface Container {
   readonly image: string;
+  /** Undefined to use the image's, which may change the command in any way. */
+  readonly entryPoint: readonly string[] | undefined;
   /** Empty to use the image's default command. */
   readonly command: readonly string[];
   readonly mounts: readonly Mount[];
 }
 
+const hasMemberSettings = ({ environment }: LaunchContext): boolean =>
+  [...environment.keys()].some((name) => /^ETCD_(LISTEN|ADVERTISE)_/.test(name));
+
+/** Whether a container looks like a member, rather than like a client that shares its image or variables. */
+export const mayRunMember = (image: string, words: readonly string[], context: LaunchContext): boolean =>
+  !words.some((word) => /etcd[cu]tl/.test(word)) &&
+  (hasMemberSettings(context) || (isEtcd(image) && words.some((word) => word.endsWith('.sh'))));
+
 /** The command that a container runs, and its context. The variables of `outer` are those of the container. */
-export function enterContainer({ image, command, mounts }: Container, outer: LaunchContext): [string[], LaunchContext] {
+export function enterContainer(
+  { image, entryPoint, command, mounts }: Container,
+  outer: LaunchContext,
+): [string[], LaunchContext] {
   const locate = (path: string): string | undefined => {
     const { source, target = '' } = findContainingMount(path, mounts) ?? {};
     return source === undefined ? undefined : outer.locate(join(source, posix.relative(target, path)));
   };
-  const context: LaunchContext = { ...outer, locate, image: { release: releaseOf(image) } };
-  const usesEntryPoint = command[0]?.startsWith('-') ?? true;
-  const hasSettings = [...outer.environment.keys()].some((name) => /^ETCD_(LISTEN|ADVERTISE)_/.test(name));
-  if (!usesEntryPoint || !(isEtcd(image) || hasSettings)) return [[...command], context];
-  const etcd = ['etcd', ...command];
-  if (isBitnami(image)) return [etcd, { ...context, defaults: bitnamiDefaults }];
+  const context: LaunchContext = { ...outer, locate, account: undefined, image: { release: releaseOf(image) } };
+  const words = [...(entryPoint ?? []), ...command];
+  const isDefault = words[0]?.startsWith('-') ?? true;
+  const isKnown =
+    (entryPoint !== undefined && !isDefault) || isOfficial(image) || isBitnami(image) || words[0] === 'quorate';
   const name = isResolved(image) && image !== '' ? `the image ${image}` : 'the image';
-  return [etcd, isOfficial(image) ? context : withUnresolvedInput(context, `the entry point of ${name} is unknown`)];
+  const inner = isKnown ? context : withUnresolvedInput(context, `the entry point of ${name} is unknown`);
+  if (!isDefault || !(isEtcd(image) || hasMemberSettings(outer))) return [words, inner];
+  return [['etcd', ...words], isBitnami(image) ? { ...inner, defaults: bitnamiDefaults } : inner];
 }
 
 /** The options of `docker run` and `podman run` that take no value. */

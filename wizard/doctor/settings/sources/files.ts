@@ -24,19 +24,29 @@ export interface SourceFile {
 }
 
 const maxFileBytes = 1024 * 1024;
+/** Rendered charts include the schemas of their custom resources. */
+const maxManifestBytes = 8 * maxFileBytes;
 const maxFiles = 500;
 
 function sourceOf(name: string, path: string, content: string): SourceFile {
   const { text, hasTemplateLogic } = markTemplateValues(content.replaceAll('\r\n', '\n'));
   const gaps = hasTemplateLogic ? [`${name} is a template with conditions or loops`] : [];
-  return { name, path: resolve(path), text, format: detectSourceFormat(path, text), gaps };
+  const format = detectSourceFormat(path, text);
+  if (format === 'environment' && !hasTemplateLogic && /^[\w \t]*‹/m.test(text))
+    gaps.push(`${name} is a template that generates names of variables`);
+  return { name, path: resolve(path), text, format, gaps };
 }
 
 async function readSource(path: string): Promise<SourceFile> {
-  const bytes = await readBytes(path, maxFileBytes);
+  const bytes = await readBytes(path, maxManifestBytes);
   const refused = (what: string, hint?: string): WizardError =>
     new WizardError('files-refused', `${path} is ${what}`, { hint });
-  if (bytes.length > maxFileBytes) throw refused('too large for a systemd unit, manifest or configuration file');
+  const isManifest = (): boolean => detectSourceFormat(path, bytes.toString('utf8', 0, maxFileBytes)) === 'manifest';
+  if (bytes.length > maxManifestBytes || (bytes.length > maxFileBytes && !isManifest()))
+    throw refused(
+      'too large: the limit is 8 MiB for Kubernetes manifests, and 1 MiB for other files',
+      'check only the part that starts etcd',
+    );
   if (hasUtf16Bom(bytes) && !/\.ya?ml$/.test(path))
     throw refused(
       'encoded in UTF-16, which etcd reads in YAML files only',
@@ -76,7 +86,7 @@ export class SourceFiles {
     // Drop-ins come after the units that they belong to.
     const rank = ({ format, path }: SourceFile): number =>
       2 * sourceFormats.indexOf(format) + Number(path.endsWith('.conf'));
-    const [file] = this.#unused().sort((a, b) => rank(a) - rank(b));
+    const [file] = this.unused().sort((a, b) => rank(a) - rank(b));
     if (file !== undefined) this.#used.add(file);
     return file;
   }
@@ -115,7 +125,7 @@ export class SourceFiles {
     const named =
       this.#given.find((file) => local !== undefined && file.path === resolve(local)) ??
       alike.find((file) => basename(file.path) === basename(path));
-    const [only, ...others] = this.#unused().filter((file) => file.format === format);
+    const [only, ...others] = this.unused().filter((file) => file.format === format);
     const given = named ?? (others.length === 0 && format !== 'script' ? only : undefined);
     const found = named !== undefined || local === undefined ? missing : await this.#readLocal(local);
     // An installed package has a file of that name too, with nothing but comments.
@@ -140,7 +150,8 @@ export class SourceFiles {
     }
   }
 
-  #unused(): SourceFile[] {
+  /** The given files that have not been examined or named yet. */
+  unused(): SourceFile[] {
     return this.#given.filter((file) => !this.#used.has(file));
   }
 }

@@ -30,6 +30,9 @@ function isConfiguration(text: string, name: string): boolean {
 function isEnvironment(text: string): boolean {
   const statements = text
     .replace(/\\\n/g, ' ')
+    // Templates also generate names and whole lines.
+    .replace(/^[ \t]*‹[\w.%]*›[ \t]*$/gm, '')
+    .replace(/‹[\w.%]*›/g, 'X')
     .replace(/="[^"]*"|='[^']*'/g, '=')
     .split('\n')
     .map((line) => line.trim())

@@ -1,5 +1,6 @@
 import type { EtcdVersion } from '../../../engine/etcd.js';
 import type { asRecord } from '../../../input.js';
+import type { UnitAccount } from './unit-account.js';
 
 export type YamlMapping = ReturnType<typeof asRecord>;
 
@@ -29,6 +30,8 @@ export interface LaunchContext {
   /** Present in containers. `release` is undefined if the image has no version. */
   readonly image?: { readonly release: EtcdVersion | undefined };
   readonly pod?: PodContainer;
+  /** Present if a unit runs the process directly, with files of this machine. */
+  readonly account?: UnitAccount | undefined;
   /** Values that the entry point of an image gives to flags that are not set. */
   readonly defaults?: Readonly<Record<string, string>>;
   /** The nesting depth of the scripts and shells that start it. */

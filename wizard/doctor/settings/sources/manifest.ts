@@ -2,8 +2,7 @@
 
 import { asRecord, valueAt } from '../../../input.js';
 import { limitValueLength, unresolvedMarker } from '../values.js';
-import { findLaunchesInCommand } from './command.js';
-import { enterContainer } from './container.js';
+import { findLaunchesInContainer } from './command.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import {
   type Environment,
@@ -114,15 +113,17 @@ export async function findLaunchesInManifest(file: SourceFile, files: SourceFile
       };
       const context = withContainerVariables(outer, pod.container, objects);
       const { image = '', command, args } = pod.container;
+      const words = (list: unknown): string[] => asStringList(list).map((word) => expand(word, context));
       const container = {
         image: String(image),
-        command: [...asStringList(command), ...asStringList(args)].map((word) => expand(word, context)),
+        entryPoint: words(command).length === 0 ? undefined : words(command),
+        command: words(args),
         mounts: mountsOf(pod).map(({ target, volume }) => {
           const source = valueAt(volume, 'hostPath', 'path');
           return { target, source: typeof source === 'string' ? source : undefined };
         }),
       };
-      launches.push(...(await findLaunchesInCommand(...enterContainer(container, context), files)));
+      launches.push(...(await findLaunchesInContainer(container, context, files)));
     }
   return launches;
 }

@@ -68,7 +68,7 @@ export class ShellInterpreter {
   async run(text: string): Promise<ProcessLaunch[]> {
     const script = parse(text);
     const [mistake] = script.errors ?? [];
-    if (mistake !== undefined) this.#gaps.push(`its shell syntax is not valid: ${mistake.message}`);
+    if (mistake !== undefined) this.#gaps.push(`its shell commands could not be interpreted: ${mistake.message}`);
     await this.#walk(script);
     return this.#launches;
   }

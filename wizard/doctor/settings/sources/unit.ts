@@ -14,6 +14,7 @@ import {
   withVariables,
 } from './launch.js';
 import { parseEnvironmentFile, splitWords, unitLines } from './systemd-syntax.js';
+import { readUnitAccount } from './unit-account.js';
 
 /** Where systemd looks for units, the lowest priority first. */
 const unitFolders = ['/lib/systemd/system', '/usr/lib/systemd/system', '/run/systemd/system', '/etc/systemd/system'];
@@ -156,6 +157,8 @@ export async function findLaunchesInUnit(file: SourceFile, files: SourceFiles): 
     gaps: parts.flatMap(({ gaps }) => gaps),
     locate: (path) => (root ?? '') + (isAbsolute(path) ? path : join(folder, path)),
     isInstalled: root === '',
+    // The copy of a host has other owners and modes.
+    account: root ? undefined : readUnitAccount(values),
     depth: 0,
   };
   for (const value of values('EnvironmentFile')) context = await withEnvironmentFile(context, value, files);

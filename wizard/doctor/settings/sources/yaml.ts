@@ -1,4 +1,4 @@
-import { parseAllDocuments } from 'yaml';
+import { type Document, parseAllDocuments } from 'yaml';
 import { asRecord } from '../../../input.js';
 import { type DoctorCode, doctorErrorFinding } from '../../finding.js';
 import type { SourceFile, SourceFiles } from './files.js';
@@ -17,11 +17,13 @@ export function readYamlDocuments(
   files: SourceFiles,
   code: DoctorCode,
   version: '1.1' | '1.2' = '1.1',
+  prepare?: (document: Document) => void,
 ): readonly YamlMapping[] | undefined {
   try {
     const documents = parseAllDocuments(file.text, { version, merge: true, uniqueKeys: false, logLevel: 'error' });
     const [broken] = documents.flatMap(({ errors }) => errors);
     if (broken !== undefined) throw broken;
+    for (const document of documents) prepare?.(document);
     return documents.map((document) => asRecord(document.toJS({ maxAliasCount })));
   } catch (cause) {
     const [what = ''] = (cause instanceof Error ? cause.message : String(cause)).split('\n', 1);

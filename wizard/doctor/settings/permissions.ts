@@ -1,0 +1,112 @@
+// Checks that the user of a systemd unit can open the files that its member needs.
+
+import { execFile } from 'node:child_process';
+import { realpath, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+import { quoteShellIfNeeded } from '#templates';
+import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding } from '../finding.js';
+import { type ConfiguredMember, tlsFlagPrefixes } from './member.js';
+import { localPath } from './named-files.js';
+import type { UnitAccount } from './sources/unit-account.js';
+import { loadsCertificates } from './start.js';
+
+interface Credentials {
+  readonly uid: number;
+  readonly gids: readonly number[];
+}
+
+const modeBits = { read: 0o4, enter: 0o1, 'write to': 0o7 };
+type Access = keyof typeof modeBits;
+
+const outputOf = (program: string, ...args: readonly string[]): Promise<string> =>
+  promisify(execFile)(program, args, { timeout: 10_000 }).then(
+    ({ stdout }) => stdout.trim(),
+    () => '',
+  );
+
+/** Asks the name service, since accounts may be in a directory. Undefined if the user or a group is not found. */
+async function lookUp({ user, group, extraGroups }: UnitAccount): Promise<Credentials | undefined> {
+  const [name = '', , uid, primary] = (await outputOf('getent', 'passwd', '--', user)).split(':');
+  if (uid === undefined) return undefined;
+  const own = (await outputOf('id', '-G', '--', name)).split(' ').filter((id) => group === undefined || id !== primary);
+  const named = group === undefined ? extraGroups : [group, ...extraGroups];
+  const entries = named.length === 0 ? [] : (await outputOf('getent', 'group', '--', ...named)).split('\n');
+  const gids = [...own, ...named.map((_, at) => entries[at]?.split(':')[2])];
+  return gids.every(Boolean) ? { uid: Number(uid), gids: gids.map(Number) } : undefined;
+}
+
+const ancestorsOf = (path: string): string[] =>
+  path === dirname(path) ? [] : [...ancestorsOf(dirname(path)), dirname(path)];
+
+const isBelow = (path: string, folders: readonly string[]): boolean =>
+  folders.some((folder) => `${path}/`.startsWith(`${folder}/`));
+
+/** The files that the member opens at startup, and the folders above them. Missing files are reported elsewhere. */
+async function neededAccess(member: ConfiguredMember): Promise<Map<string, Access>> {
+  const { settings, launch, configFile } = member;
+  const tlsFiles = tlsFlagPrefixes
+    .filter((prefix) => loadsCertificates(member, prefix) && settings.has(`${prefix}cert-file`))
+    .flatMap((prefix) => ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) => settings.get(prefix + flag)));
+  // For a unit that is not installed, a data folder here may be another member's.
+  const folders = launch.isInstalled ? [settings.get('data-dir'), settings.get('wal-dir')] : [];
+  const needed = new Map<string, Access>();
+  for (const named of [configFile, ...tlsFiles, ...folders]) {
+    const path = localPath(named, launch);
+    const target = path && (await realpath(path).catch(() => undefined));
+    if (!path || !target || isBelow(path, launch.account?.ownFolders ?? [])) continue;
+    for (const folder of [path, target].flatMap(ancestorsOf)) if (!needed.has(folder)) needed.set(folder, 'enter');
+    needed.set(target, folders.includes(named) ? 'write to' : 'read');
+  }
+  return needed;
+}
+
+/** Undefined if an access control list decides, or the file is gone. */
+async function isAllowed(path: string, access: Access, { uid, gids }: Credentials): Promise<boolean | undefined> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) return undefined;
+  const grants = (shift: number): boolean => ((found.mode >> shift) & modeBits[access]) === modeBits[access];
+  if (found.uid === uid) return grants(6);
+  if (grants(gids.includes(found.gid) ? 3 : 0)) return true;
+  // The group's bits are the most that an ACL can grant: acl(5). ls marks such files with a plus sign.
+  return grants(3) && /^\S{10}\+/.test(await outputOf('ls', '-ldL', '--', path)) ? undefined : false;
+}
+
+function remedy(access: Access, user: string, path: string): string {
+  if (access === 'enter') return `move the member's files out of this folder, or run: sudo chmod a+x ${path}`;
+  return access === 'read'
+    ? `sudo chown ${user} ${path} && sudo chmod u+r ${path}`
+    : `sudo chown -R ${user} ${path} && sudo chmod u+rwx ${path}`;
+}
+
+export async function permissionFindings(member: ConfiguredMember): Promise<DoctorFinding[]> {
+  const { account, where } = member.launch;
+  if (account === undefined || (account.user === 'root' && !account.hidesHomes)) return [];
+  const needed = await neededAccess(member);
+  if (needed.size === 0) return [];
+  const { user, unknownBecause } = account;
+  const unknown = (why: string): DoctorFinding =>
+    doctorInfoFinding('values-unknown', where, `whether ${user} can open the member's files is unknown: ${why}`);
+  const refused = (what: string, hint: string): DoctorFinding =>
+    doctorErrorFinding('settings-refused', where, what, hint);
+  if (unknownBecause !== undefined) return [unknown(`it depends on ${unknownBecause}=`)];
+  const hidden = account.hidesHomes ? ['/home', '/root', '/run/user'].find((folder) => needed.has(folder)) : undefined;
+  if (hidden !== undefined)
+    return [refused(`ProtectHome= hides the member's files in ${hidden}`, `move them out of ${hidden}`)];
+  const credentials = await lookUp(account);
+  if (credentials === undefined) return [unknown('the user or one of its groups does not exist on this machine')];
+  if (credentials.uid === 0) return [];
+  const findings: DoctorFinding[] = [];
+  for (const [path, access] of needed) {
+    const allowed = await isAllowed(path, access, credentials);
+    if (allowed === undefined) findings.push(unknown(`it depends on the ACL of ${path}`));
+    else if (!allowed)
+      findings.push(
+        refused(
+          `User=${user} can't ${access} ${path}`,
+          remedy(access, quoteShellIfNeeded(user), quoteShellIfNeeded(path)),
+        ),
+      );
+  }
+  return findings;
+}
