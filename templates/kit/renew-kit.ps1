@@ -83,6 +83,43 @@ function Install-Update($update) {
   foreach ($file in $files.Keys) { [IO.File]::Replace("$file.new", $file, [NullString]::Value) }
 }
 
+# It runs every hour and renews once a day, so that a machine that was off or offline catches up soon.
+function Register-Task($logonType) {
+  $arguments = "-NoProfile -WindowStyle Hidden -ExecutionPolicy Bypass -File `"$PSCommandPath`" -IfDue"
+  $definition = @{
+    Action = New-ScheduledTaskAction -Execute powershell.exe -Argument $arguments
+    Trigger = New-ScheduledTaskTrigger -Once -At (Get-Date) -RepetitionInterval (New-TimeSpan -Hours 1)
+    Settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -ExecutionTimeLimit (New-TimeSpan -Minutes 30)
+    Principal = New-ScheduledTaskPrincipal -UserId "$([Environment]::UserDomainName)\$([Environment]::UserName)" -LogonType $logonType
+  }
+  $null = Register-ScheduledTask -TaskName $task @definition -Force -ErrorAction Stop
+}
+
+# The marker makes a renewal due, and only a complete one deletes it.
+function Confirm-FirstRun {
+  [IO.File]::WriteAllText('.reload-due', '')
+  Start-ScheduledTask -TaskName $task -ErrorAction Stop
+  foreach ($second in 1..130) {
+    if (-not (Test-Path .reload-due)) { return }
+    Start-Sleep -Seconds 1
+  }
+  throw "the scheduled task did not renew this kit; see Get-ScheduledTaskInfo $task"
+}
+
+# S4U runs while the user is logged off, without a stored password. Not every account may use it.
+function Install-Task {
+  try {
+    Register-Task S4U
+    Confirm-FirstRun
+    "the scheduled task $task renews this kit from now on, also after a logoff or reboot"
+  } catch {
+    $reason = $_.Exception.Message
+    Register-Task Interactive
+    Confirm-FirstRun
+    Write-Warning "$task renews this kit only while you are logged on ($reason). For a service, give its account the right 'Log on as a batch job', and run this again in an elevated PowerShell of that account."
+  }
+}
+
 if ($Stop) { Unregister-ScheduledTask -TaskName $task -Confirm:$false; exit }
 $isRecent = [IO.File]::GetLastWriteTimeUtc("$name.crt") -gt [DateTime]::UtcNow.AddHours(-20)
 if ($IfDue -and $isRecent -and -not (Test-Path .reload-due)) { exit }
@@ -94,18 +131,10 @@ $update = Get-Update
 Install-Update $update
 "renewed $name.crt"
 foreach ($line in $update.access -split "`n" | Where-Object { $_ }) { [Console]::Error.WriteLine("  $line") }
-if ($Daily) {
-  # It runs every hour and renews once a day, so that a machine that was off or offline catches up soon.
-  $arguments = "-NoProfile -WindowStyle Hidden -ExecutionPolicy Bypass -File `"$PSCommandPath`" -IfDue"
-  $action = New-ScheduledTaskAction -Execute powershell.exe -Argument $arguments
-  $trigger = New-ScheduledTaskTrigger -Once -At (Get-Date) -RepetitionInterval (New-TimeSpan -Hours 1)
-  $settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries
-  $null = Register-ScheduledTask -TaskName $task -Action $action -Trigger $trigger -Settings $settings -Force
-  "the scheduled task $task renews this kit from now on"
-}
 if (Test-Path on-renew.cmd) {
   [IO.File]::WriteAllText('.reload-due', '')
   & cmd.exe /d /c .\on-renew.cmd
   if ($LASTEXITCODE -ne 0) { throw 'the reload command in on-renew.cmd failed' }
 }
 [IO.File]::Delete('.reload-due')
+if ($Daily) { Install-Task }

@@ -3,6 +3,7 @@
 #
 #   sh renew.sh                    renew now
 #   sh renew.sh --daily            also renew automatically from now on, with systemd, launchd or cron
+#   sh renew.sh --daily --cron     the same, always with cron
 #   sh renew.sh --stop             stop renewing automatically
 #   sh renew.sh --reload COMMAND   run COMMAND after this and every later renewal
 #   sh renew.sh --portal ADDRESS   the portal has moved to this address
@@ -15,75 +16,175 @@ cd "$(dirname "$0")"
 
 fail() { echo "error: $1" >&2; exit "${2:-1}"; }
 
+warn() { echo "warning: $1" >&2; }
+
 has() { command -v "$1" >/dev/null 2>&1; }
 
 name=
 for file in *.env; do [ ! -f "./${file%.env}.key" ] || name=${file%.env}; done
 [ -n "$name" ] || fail "$PWD is not a client kit"
 job=quorate-renew-$(printf %s "$PWD" | cksum | cut -d' ' -f1)
+uid=$(id -u)
+user=$(id -un 2>/dev/null) || user=$uid
+if [ "$uid" = 0 ]; then units=/etc/systemd/system; else units=${XDG_CONFIG_HOME:-${HOME:-}/.config}/systemd/user; fi
+plist=${HOME:-}/Library/LaunchAgents/$job.plist
+
+# Repeats a command until it succeeds, for about $1 seconds.
+wait_until() {
+  seconds=$1
+  shift
+  until "$@"; do
+    [ $((seconds -= 1)) -ge 0 ] || return 1
+    sleep 1
+  done
+}
 
 # The job runs every hour and renews once a day, so that a machine that was off or offline catches up soon.
 schedule() {
   case $PWD in *"
 "*) fail "the path of this folder contains a line break" ;; esac
-  if [ "$(uname)" = Darwin ]; then with_launchd "$1"
-  elif has systemctl && user_systemctl show-environment >/dev/null 2>&1; then with_systemd "$1"
-  elif has crontab; then with_cron "$1"
-  else fail "found neither systemd nor cron; run this every hour: sh $PWD/renew.sh --if-due"
+  [ -n "$scheduler" ] || choose_scheduler
+  rm -rf .first-run
+  mkdir .first-run
+  trap 'rm -rf .first-run' EXIT
+  trap 'exit 1' HUP INT TERM
+  : >.first-run/requested
+  "install_$scheduler"
+  for other in systemd launchd cron; do [ "$other" = "$scheduler" ] || "remove_$other"; done
+  case $PWD in /tmp/* | /private/tmp/* | /var/tmp/* | /run/* | /dev/shm/*)
+    warn "the system cleans up this folder; run sh renew.sh --stop, move the kit, and run sh renew.sh --daily there" ;;
+  esac
+}
+
+# Prefers a scheduler that keeps running after a logout.
+choose_scheduler() {
+  if [ "$(uname)" = Darwin ]; then scheduler=launchd
+  elif [ ! -d /run/systemd/system ]; then scheduler=cron
+  elif can_write_units && enable_linger && wait_until 20 has_manager; then scheduler=systemd
+  elif cron_service is-active && may_use_cron; then scheduler=cron
+  elif can_write_units && has_manager; then scheduler=systemd
+  elif can_write_units; then fail "no scheduler runs jobs of $user; run this, and try again: sudo loginctl enable-linger $user"
+  else fail "$user can neither write to $units nor use cron; allow one of them, and try again"
   fi
 }
 
-user_systemctl() { if [ "$(id -u)" = 0 ]; then systemctl "$@"; else systemctl --user "$@"; fi; }
+# The job's side of the first run: a complete renewal, with the scheduler's environment and permissions.
+report_first_run() {
+  if sh ./renew.sh >.first-run/output 2>&1; then : >.first-run/succeeded; fi
+  : >.first-run/ended
+}
 
-with_systemd() {
-  if [ "$(id -u)" = 0 ]; then units=/etc/systemd/system; else units=${XDG_CONFIG_HOME:-$HOME/.config}/systemd/user; fi
-  if [ "$1" = off ]; then
-    user_systemctl disable --quiet --now "$job.timer" 2>/dev/null || true
-    rm -f "$units/$job.timer" "$units/$job.service"
-    user_systemctl daemon-reload
-    return
-  fi
+# $1 names the job, and $2 says what to do if it does not start. cron starts jobs on the minute.
+await_first_run() {
+  echo "waiting for $1 to run the first renewal" >&2
+  wait_until 130 test -e .first-run/started || fail "$1 did not run, so this kit is not renewed automatically; $2"
+  wait_until 300 test -e .first-run/ended || fail "the first renewal by $1 has not finished after 5 minutes"
+  [ ! -e .first-run/succeeded ] || return 0
+  cat .first-run/output >&2
+  fail "the first renewal by $1 failed. Jobs lack the variables of your shell, such as PATH and https_proxy. Fix the error above, and try again"
+}
+
+# su and sudo do not set this user's XDG_RUNTIME_DIR.
+user_systemctl() { if [ "$uid" = 0 ]; then systemctl "$@"; else XDG_RUNTIME_DIR=/run/user/$uid systemctl --user "$@"; fi; }
+
+has_manager() { user_systemctl show-environment >/dev/null 2>&1; }
+
+can_write_units() { mkdir -p "$units" 2>/dev/null && [ -w "$units" ]; }
+
+# Without lingering, a user's timers run only between login and logout: loginctl(1).
+lingers() { [ "$uid" = 0 ] || [ -e "/var/lib/systemd/linger/$user" ]; }
+
+enable_linger() { lingers || loginctl --no-ask-password enable-linger "$user" 2>/dev/null; }
+
+install_systemd() {
   script=$(printf %s "$PWD/renew.sh" | sed 's/%/%%/g; s/[$]/$$/g; s/["\\]/\\&/g')
   (
     umask 022
-    mkdir -p "$units"
-    printf '[Service]\nType=oneshot\nExecStart=/bin/sh "%s" --if-due\n' "$script" >"$units/$job.service"
-    printf '[Timer]\nOnCalendar=hourly\nRandomizedDelaySec=120\nPersistent=yes\n\n[Install]\nWantedBy=timers.target\n' >"$units/$job.timer"
+    printf '[Service]\nType=oneshot\nTimeoutStartSec=30min\nExecStart=/bin/sh "%s" --if-due\n' "$script" >"$units/$job.service"
+    printf '[Timer]\nOnCalendar=hourly\nOnStartupSec=30\nRandomizedDelaySec=120\nPersistent=yes\n\n[Install]\nWantedBy=timers.target\n' >"$units/$job.timer"
   )
   user_systemctl daemon-reload
   user_systemctl enable --quiet --now "$job.timer"
-  echo "the systemd timer $job.timer renews this kit from now on"
+  user_systemctl start --no-block "$job.service"
+  await_first_run "$job.service" "see systemctl$([ "$uid" = 0 ] || echo ' --user') status $job.service"
+  if lingers; then echo "the systemd timer $job.timer renews this kit from now on, also after a logout or reboot"
+  else warn "$job.timer renews this kit only while $user is logged in. To keep it running: sudo loginctl enable-linger $user"
+  fi
 }
 
-with_launchd() {
-  plist=$HOME/Library/LaunchAgents/$job.plist
-  launchctl unload "$plist" 2>/dev/null || true
-  rm -f "$plist"
-  [ "$1" = on ] || return 0
-  mkdir -p "${plist%/*}"
-  script=$(printf %s "$PWD/renew.sh" | sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g')
+remove_systemd() {
+  [ -e "$units/$job.timer" ] || return 0
+  if has_manager; then user_systemctl stop "$job.timer"; fi
+  rm -f "$units/$job.timer" "$units/$job.service" "$units/timers.target.wants/$job.timer"
+  if has_manager; then user_systemctl daemon-reload; fi
+}
+
+escape_xml() { printf %s "$1" | sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g'; }
+
+install_launchd() {
+  case $(pwd -P)/ in "$HOME"/Desktop/* | "$HOME"/Documents/* | "$HOME"/Downloads/*)
+    fail "macOS denies scheduled jobs access to Desktop, Documents and Downloads; move this folder into $HOME, and try again" ;;
+  esac
+  remove_launchd
+  log=$HOME/Library/Logs/$job.log
+  mkdir -p "${plist%/*}" "${log%/*}"
   cat >"$plist" <<END
 <?xml version="1.0" encoding="UTF-8"?>
 <plist version="1.0"><dict>
   <key>Label</key><string>$job</string>
-  <key>ProgramArguments</key><array><string>/bin/sh</string><string>$script</string><string>--if-due</string></array>
+  <key>ProgramArguments</key><array><string>/bin/sh</string><string>$(escape_xml "$PWD/renew.sh")</string><string>--if-due</string></array>
+  <key>StandardErrorPath</key><string>$(escape_xml "$log")</string>
   <key>StartInterval</key><integer>3600</integer>
   <key>RunAtLoad</key><true/>
 </dict></plist>
 END
   launchctl load "$plist"
-  echo "the launchd agent $job renews this kit from now on"
+  await_first_run "the launchd agent $job" "see $log, or add --cron"
+  echo "the launchd agent $job renews this kit while $user is logged in; for a service, run: sh renew.sh --daily --cron"
 }
 
-with_cron() {
-  script=$(printf %s "$PWD/renew.sh" | sed "s/'/'\\\\''/g; s/%/\\\\%/g")
-  others=$(crontab -l 2>/dev/null | grep -v " # $job\$" || true)
+remove_launchd() {
+  [ -e "$plist" ] || return 0
+  launchctl unload "$plist" 2>/dev/null || true
+  rm "$plist"
+}
+
+# Asks systemd about cron's service, whose name depends on the distribution.
+cron_service() {
+  for service in cron crond cronie; do
+    if systemctl "$1" --quiet "$service.service" 2>/dev/null; then return 0; fi
+  done
+  return 1
+}
+
+may_use_cron() { has crontab && { crontab -l >/dev/null 2>&1 || LC_ALL=C crontab -l 2>&1 | grep -q 'no crontab'; }; }
+
+# Replaces this kit's line. $1 is its minute, or empty for no line.
+write_crontab() {
+  # The percent sign is outside the quotes, because only some crons remove its backslash.
+  script=$(printf %s "$PWD/renew.sh" | sed "s/'/'\\\\''/g; s/%/'\\\\%'/g")
+  others=$(crontab -l 2>/dev/null | grep -av " # $job\$" || true)
   {
     [ -z "$others" ] || printf '%s\n' "$others"
-    [ "$1" = off ] || printf '%s\n' "$((${job##*-} % 60)) * * * * /bin/sh '$script' --if-due >/dev/null # $job"
+    [ -z "$1" ] || printf '%s\n' "$1 * * * * /bin/sh '$script' --if-due >/dev/null # $job"
   } | crontab -
-  [ "$1" = off ] || echo "cron renews this kit from now on"
 }
+
+install_cron() {
+  has crontab || fail "cron is not installed; install it, or run this every hour: sh $PWD/renew.sh --if-due"
+  # cron can't start a job on request, so the job runs every minute until it has been observed.
+  write_crontab '*'
+  trap 'rm -rf .first-run; write_crontab $((${job##*-} % 60))' EXIT
+  await_first_run cron "start the cron daemon, and try again"
+  if [ ! -d /run/systemd/system ]; then echo "cron renews this kit from now on, provided that cron starts at boot"
+  elif cron_service is-enabled; then echo "cron renews this kit from now on, also after a logout or reboot"
+  else
+    cron_service is-active || service=cron
+    warn "cron renews this kit only until the next reboot. To start it at boot: sudo systemctl enable $service"
+  fi
+}
+
+remove_cron() { if crontab -l 2>/dev/null | grep -q " # $job\$"; then write_crontab ''; fi; }
 
 # Sets $url and $pin.
 read_address() {
@@ -151,12 +252,15 @@ install_update() {
   trap 'exit 1' HUP INT TERM
 }
 
-daily='' address=$(tr -d '\r\n' <portal.url)
+daily='' scheduler='' address=$(tr -d '\r\n' <portal.url)
 while [ $# -gt 0 ]; do
   case $1 in
     --daily) daily=yes ;;
-    --stop) schedule off; exit ;;
-    --if-due) [ -e .reload-due ] || [ -z "$(find "./$name.crt" -mmin -1200)" ] || exit 0 ;;
+    --cron) daily=yes scheduler=cron ;;
+    --stop) remove_systemd; remove_launchd; remove_cron; exit ;;
+    --if-due)
+      if mv .first-run/requested .first-run/started 2>/dev/null; then report_first_run; exit; fi
+      [ -e .reload-due ] || [ -z "$(find "./$name.crt" -mmin -1200)" ] || exit 0 ;;
     --reload) printf '%s\n' "${2?needs a command}" >on-renew.sh; shift ;;
     --portal) address=${2?needs an address}; shift ;;
     *) fail "unknown option $1; the beginning of renew.sh lists the options" 2 ;;
@@ -171,9 +275,16 @@ fetch_update
 install_update
 echo "renewed $name.crt; it is valid until $(openssl x509 -noout -enddate -in "./$name.crt" | cut -d= -f2)"
 field access | tr -d '\000-\011\013-\037' | awk '{ print "  " $0 }' >&2
-[ -z "$daily" ] || schedule on
-if [ -f on-renew.sh ]; then
-  : >.reload-due
-  sh ./on-renew.sh || fail "the reload command in $PWD/on-renew.sh failed"
+[ ! -f on-renew.sh ] || : >.reload-due
+result=0
+if [ -n "$daily" ]; then
+  # The job's first run reloads; if it fails, that is left for below. `||` would disable -e in the subshell.
+  set +e
+  (set -e; schedule)
+  result=$?
+  set -e
+  [ "$result" != 0 ] || exit 0
 fi
+[ ! -f on-renew.sh ] || sh ./on-renew.sh || fail "the reload command in $PWD/on-renew.sh failed"
 rm -f .reload-due
+[ "$result" = 0 ]
