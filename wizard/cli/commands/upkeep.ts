@@ -6,16 +6,18 @@ import { authorityState, openAuthority, PkiError } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
+import { findTimerProblem } from '../../operations/upkeep/renewal.js';
 import {
   cronLine,
   hasSystemd,
+  hasTimer,
   installTimer,
   nextTimerRun,
   removeTimer,
-  timerStopsAtLogout,
   timerUnitName,
 } from '../../operations/upkeep/timer.js';
 import { checkUnattendedLogin } from '../../operations/upkeep/timer-login.js';
+import { notRunFinding, runTimerNow } from '../../operations/upkeep/timer-run.js';
 import { formatIsoSeconds, runUpkeep } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -46,7 +48,10 @@ export async function upkeepCommand(context: Context, given: Options): Promise<E
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, given, plan);
   const run = given.install === true ? install : runTasks;
-  return runUpkeepGuarded(context, given, async () => run(context, given, await readPlan(context)));
+  const code = await runUpkeepGuarded(context, given, async () => run(context, given, await readPlan(context)));
+  // Outside the guard, which holds the lease on the hosts that the timer's run needs.
+  if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
+  return code;
 }
 
 async function runTasks(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
@@ -112,16 +117,11 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
   const identityFile = resolveOptionalPath(given.identity);
   if (identityFile !== undefined) await checkIdentityFile(identityFile, plan);
   const options = { plan, dir, passphraseFile, identityFile };
-  if (hasSystemd()) {
-    await installTimer(options);
-    terminal.finding(
-      `installed ${timerUnitName(plan)}; next run ${formatIsoSeconds((await nextTimerRun(plan, dir)) ?? context.now())}`,
-    );
-    if (timerStopsAtLogout())
-      terminal.say('the timer runs only while you are logged in; to keep it running: loginctl enable-linger');
-  } else {
+  if (hasSystemd()) await installTimer(options);
+  else {
     terminal.say('this machine does not run systemd; add this line with crontab -e:');
     terminal.result(cronLine(options));
+    terminal.say(`after its first scheduled time, check that cron has run it: quorate upkeep --status${flag}`);
   }
   for (const { what, hint } of (await runtimeFor(plan).driver.isDeployed(dir))
     ? await checkUnattendedLogin(plan, context)
@@ -142,6 +142,31 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
     );
   }
   return exitCodes.done;
+}
+
+/** Reports the timer as installed once systemd has run it. @throws WizardError `unverified` */
+async function verifyTimer(context: Context, plan: Plan): Promise<void> {
+  const { terminal, dir, flag } = context;
+  const timer = timerUnitName(plan);
+  terminal.progress(`waiting for the first run of ${timer}`);
+  const run = await runTimerNow(plan, context);
+  if (run.kind === 'not run') {
+    const { what, hint } = notRunFinding(plan, run.reason);
+    throw new WizardError('unverified', what, { hint: `${hint}; then repeat this command` });
+  }
+  if (run.kind === 'running') {
+    terminal.warn(`the first run of ${timer} has not finished`);
+    terminal.hint(`check its result later: quorate upkeep --status${flag}`);
+  } else {
+    terminal.finding(
+      `installed ${timer}; next run ${formatIsoSeconds((await nextTimerRun(plan, dir)) ?? context.now())}`,
+    );
+    for (const error of run.errors) terminal.warn(`its first run failed: ${error}`);
+    if (run.errors.length === 0) terminal.say('its first run succeeded');
+  }
+  const problem = await findTimerProblem(plan, dir);
+  if (problem !== undefined) terminal.warn(problem.what);
+  if (problem?.hint !== undefined) terminal.hint(problem.hint);
 }
 
 /** @param content says what the file should contain @throws WizardError `files-refused` */
@@ -181,16 +206,22 @@ async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<ExitCo
   return exitCodes.done;
 }
 
-async function showStatus({ terminal, dir, now }: Context, given: Options, plan: Plan): Promise<ExitCode> {
+async function showStatus({ terminal, dir, now, flag }: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const results = await readUpkeepResults(dir);
   const rows = Object.entries(results).map(([name, result]) => [name, result.ranAt, resultText(result)]);
   if (given.json !== true && rows.length === 0) terminal.result('quorate upkeep has not run yet');
   else if (given.json !== true) terminal.table([['TASK', 'LAST RUN', 'RESULT'], ...rows]);
   const next = await nextTimerRun(plan, dir);
   const nextText = next === undefined ? undefined : formatIsoSeconds(next);
+  const isInstalled = hasSystemd() && (await hasTimer(plan, dir));
   if (given.json === true) terminal.json({ tasks: results, next: nextText ?? null });
-  else
-    terminal.say(nextText === undefined ? 'no timer is installed: quorate upkeep --install' : `next run ${nextText}`);
+  else if (!isInstalled) terminal.say('no timer is installed: quorate upkeep --install');
+  else if (nextText !== undefined) terminal.say(`next run ${nextText}`);
+  const problem = isInstalled ? await findTimerProblem(plan, dir) : undefined;
+  if (problem !== undefined) {
+    terminal.warn(problem.what);
+    terminal.hint(problem.hint ?? `quorate upkeep --install${flag}`);
+  }
   return (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results);
 }
 

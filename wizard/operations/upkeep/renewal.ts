@@ -16,14 +16,16 @@ import {
   hasTimer,
   installTimer,
   isTimerActive,
-  runTimerNow,
+  lingerCommand,
   startTimer,
   timerHasIdentity,
   timerHasPassphrase,
+  timerStartsAtBoot,
+  timerStopsAtLogout,
   timerUnitName,
-  tryToEnableLinger,
 } from './timer.js';
 import { checkUnattendedLogin } from './timer-login.js';
+import { notRunFinding, observeTimerRun, runTimerNow } from './timer-run.js';
 
 type Place = Pick<Session, 'dir' | 'signal'>;
 
@@ -72,13 +74,30 @@ export async function scheduleRenewal(plan: Plan, place: Place): Promise<readonl
   if (obstacles.length > 0) return obstacles;
   const isKept = hasPassphrase || ((await hasTimer(plan, dir)) && (await timerHasIdentity(plan)));
   await (isKept ? startTimer(plan) : installTimer({ plan, dir, passphraseFile: undefined }));
-  await tryToEnableLinger();
-  if (await runTimerNow(plan)) return [];
+  const run = await runTimerNow(plan, place);
+  if (run.kind === 'not run') return [notRunFinding(plan, run.reason)];
+  if (run.kind === 'running')
+    return [
+      { what: `the first run of ${timerUnitName(plan)} has not finished`, hint: 'check quorate upkeep --status later' },
+    ];
+  if (run.errors.length === 0) return [];
   return [{ what: `the first run of ${timerUnitName(plan)} failed`, hint: 'fix what quorate upkeep --status reports' }];
 }
 
 const lacksPassphrase = async (plan: Plan, dir: string): Promise<boolean> =>
   (await isCaEncrypted(dir)) && !(await timerHasPassphrase(plan));
+
+/** Why the installed timer does not run upkeep, now or after a logout or reboot. */
+export async function findTimerProblem(plan: Plan, dir: string): Promise<Finding | undefined> {
+  const timer = timerUnitName(plan);
+  if (!(await isTimerActive(plan))) return { what: `${timer} is not active` };
+  if (!(await timerStartsAtBoot(plan))) return { what: `${timer} is not enabled, so it stops at the next reboot` };
+  const run = await observeTimerRun(plan, dir);
+  if (run.kind === 'not run') return notRunFinding(plan, run.reason);
+  return timerStopsAtLogout()
+    ? { what: `${timer} runs only while you are logged in`, hint: lingerCommand() }
+    : undefined;
+}
 
 /** Why nothing renews the certificates, with the step before `quorate upkeep --install`; undefined if something does. */
 export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding | undefined> {
@@ -88,7 +107,8 @@ export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding 
   if (!(await hasTimer(plan, dir))) return lastUpload === undefined ? { what: 'renewal is not scheduled' } : undefined;
   if (await lacksPassphrase(plan, dir))
     return { ...encryptedCaObstacle, what: 'the timer lacks the passphrase of the CA key' };
-  if (!(await isTimerActive(plan))) return { what: `${timerUnitName(plan)} is not active` };
+  const problem = await findTimerProblem(plan, dir);
+  if (problem !== undefined) return problem;
   return lastUpload?.errors.length === 0 ? undefined : (await checkUnattendedLogin(plan, place))[0];
 }
 

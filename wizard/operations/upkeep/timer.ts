@@ -111,6 +111,7 @@ export async function installTimer(options: TimerOptions): Promise<void> {
 }
 
 export async function startTimer(plan: Plan): Promise<void> {
+  await tryToEnableLinger();
   await systemctl('enable', timerUnitName(plan));
   // A running timer would otherwise keep its old schedule.
   await systemctl('restart', timerUnitName(plan));
@@ -129,9 +130,12 @@ export async function removeTimer(plan: Plan, dir: string): Promise<boolean> {
 /** When the timer starts the next run; undefined if there is no timer. */
 export async function nextTimerRun(plan: Plan, dir: string): Promise<Date | undefined> {
   if (!hasSystemd() || !(await hasTimer(plan, dir))) return undefined;
-  const shown = await systemctl('show', timerUnitName(plan), '--property=NextElapseUSecRealtime', '--value');
-  // `Wed 2026-12-23 03:41:12 UTC`
-  const [, day, time] = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/.exec(shown) ?? [];
+  return parseTimestamp(await systemctl('show', timerUnitName(plan), '--property=NextElapseUSecRealtime', '--value'));
+}
+
+/** `Wed 2026-12-23 03:41:12 UTC` */
+function parseTimestamp(text: string): Date | undefined {
+  const [, day, time] = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/.exec(text) ?? [];
   return day === undefined ? undefined : new Date(`${day}T${time}Z`);
 }
 
@@ -139,9 +143,11 @@ export async function nextTimerRun(plan: Plan, dir: string): Promise<Date | unde
 export const timerStopsAtLogout = (): boolean =>
   !isRoot() && !existsSync(join('/var/lib/systemd/linger', userInfo().username));
 
+export const lingerCommand = (): string => `sudo loginctl enable-linger ${quoteShellIfNeeded(userInfo().username)}`;
+
 /** Lets the timers of this user run after a logout, if the system allows that without a password. */
-export async function tryToEnableLinger(): Promise<void> {
-  const args = ['--no-ask-password', 'enable-linger'];
+async function tryToEnableLinger(): Promise<void> {
+  const args = ['--no-ask-password', 'enable-linger', String(process.geteuid?.())];
   if (timerStopsAtLogout())
     await promisify(execFile)('loginctl', args, { timeout: systemctlMs }).catch(() => undefined);
 }
@@ -157,14 +163,45 @@ export const canManageTimers = async (): Promise<boolean> => hasSystemd() && suc
 
 export const isTimerActive = (plan: Plan): Promise<boolean> => succeeds('is-active', '--quiet', timerUnitName(plan));
 
+/** `enabled-runtime` also exits with 0, but ends at a reboot. */
+export const timerStartsAtBoot = async (plan: Plan): Promise<boolean> =>
+  (await systemctl('is-enabled', timerUnitName(plan)).catch(() => '')).trim() === 'enabled';
+
 export const timerHasPassphrase = async (plan: Plan): Promise<boolean> =>
   (await readTextIfPresent(unitPaths(plan).service))?.includes('--ca-passphrase-fd') === true;
 
 export const timerHasIdentity = async (plan: Plan): Promise<boolean> =>
   (await readTextIfPresent(unitPaths(plan).service))?.includes('--identity') === true;
 
-/** Has systemd run upkeep once, as the timer will. @returns whether it succeeded */
-export const runTimerNow = (plan: Plan): Promise<boolean> => succeeds('start', `${unitOf(plan)}.service`);
+/** Has systemd run upkeep once, as the timer will. `readServiceState` has the result. */
+export async function startService(plan: Plan): Promise<void> {
+  // Earlier attempts count towards systemd's limit of starts.
+  await succeeds('reset-failed', `${unitOf(plan)}.service`);
+  await succeeds('start', `${unitOf(plan)}.service`);
+}
+
+/** The last run of the timer's service since the machine booted. */
+export interface ServiceState {
+  /** `activating` while it runs, then `inactive` or `failed`. */
+  readonly state: string;
+  readonly exitStatus: number;
+  readonly startedAt: Date | undefined;
+}
+
+export async function readServiceState(plan: Plan): Promise<ServiceState> {
+  const shown = await systemctl(
+    'show',
+    `${unitOf(plan)}.service`,
+    '--property=ActiveState,ExecMainStatus,ExecMainStartTimestamp',
+  );
+  return {
+    state: /^ActiveState=(.*)/m.exec(shown)?.[1] ?? '',
+    exitStatus: Number(/^ExecMainStatus=(.*)/m.exec(shown)?.[1]),
+    startedAt: parseTimestamp(shown),
+  };
+}
+
+export const serviceStatusCommand = (plan: Plan): string => `${systemctlLine()} status ${unitOf(plan)}.service`;
 
 const systemctlWords = (): string[] => (isRoot() ? [] : ['--user']);
 const systemctlLine = (): string => ['systemctl', ...systemctlWords()].join(' ');
@@ -179,7 +216,7 @@ async function systemctl(...words: readonly string[]): Promise<string> {
     const { stderr = '', message } = cause as Error & { stderr?: string };
     const hint = isRoot()
       ? 'systemctl status shows the state of systemd'
-      : 'sign in as this user by ssh or at the machine, or type as root: loginctl enable-linger USER';
+      : `log in as this user directly, or run: ${lingerCommand()}`;
     throw new WizardError('files-refused', `${systemctlLine()} ${words.join(' ')}: ${stderr.trim() || message}`, {
       cause,
       hint,

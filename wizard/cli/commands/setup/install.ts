@@ -5,7 +5,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import type { Finding } from '../../../finding.js';
 import { firstExpiryDay, scheduleRenewal } from '../../../operations/upkeep/renewal.js';
-import { timerStopsAtLogout, timerUnitName } from '../../../operations/upkeep/timer.js';
+import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../../../operations/upkeep/timer.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import { type Plan, serviceName } from '../../../plan/plan.js';
 import { withRootClient } from '../../../store/client.js';
@@ -61,7 +61,7 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
     terminal.warn(
       `${timerUnitName(plan)} renews certificates only while you are logged in to this machine; they expire on ${await firstExpiryDay(plan, dir)}`,
     );
-    terminal.next('to keep the timer running', 'sudo loginctl enable-linger "$USER"');
+    terminal.next('to keep the timer running', lingerCommand());
   } else terminal.done(`renewal is automatic while this machine is on: ${timerUnitName(plan)}`);
 }
 

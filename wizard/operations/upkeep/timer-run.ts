@@ -1,0 +1,53 @@
+// Whether systemd has really run upkeep. It may be unable to, although the same command works in a shell.
+
+import { existsSync } from 'node:fs';
+import type { Finding } from '../../finding.js';
+import type { Plan } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
+import { readUpkeepResults, type UpkeepResults } from '../../workspace/upkeep-record.js';
+import { readServiceState, type ServiceState, serviceStatusCommand, startService, timerUnitName } from './timer.js';
+
+export type TimerRun =
+  | { readonly kind: 'running' }
+  /** `errors` are those of upkeep's tasks. */
+  | { readonly kind: 'ran'; readonly errors: readonly string[] }
+  | { readonly kind: 'not run'; readonly reason: string };
+
+/** From "Process Exit Codes" in systemd.exec(5). */
+const startFailures: Readonly<Record<number, string>> = {
+  203: "systemd can't execute Node.js or Quorate",
+  208: "systemd can't open the passphrase file",
+  217: "systemd can't switch to the owner of DIR",
+};
+
+export function classifyTimerRun({ state, exitStatus, startedAt }: ServiceState, results: UpkeepResults): TimerRun {
+  if (state === 'activating') return { kind: 'running' };
+  const recorded = Object.entries(results).filter(([, { ranAt }]) => Date.parse(ranAt) >= (startedAt?.getTime() ?? 0));
+  // Upkeep exits with 1 if a task fails, but so does Node.js if it can't load the script.
+  if (state === 'failed' && (exitStatus !== 1 || recorded.length === 0))
+    return { kind: 'not run', reason: startFailures[exitStatus] ?? `its service failed with status ${exitStatus}` };
+  if (recorded.length === 0) return { kind: 'not run', reason: 'no run is recorded' };
+  return { kind: 'ran', errors: recorded.flatMap(([task, { errors }]) => errors.map((error) => `${task}: ${error}`)) };
+}
+
+export const observeTimerRun = async (plan: Plan, dir: string): Promise<TimerRun> =>
+  classifyTimerRun(await readServiceState(plan), await readUpkeepResults(dir));
+
+/** DIR must not be locked. */
+export async function runTimerNow(plan: Plan, { dir, signal }: Pick<Session, 'dir' | 'signal'>): Promise<TimerRun> {
+  // Records have whole seconds. Earlier ones prove nothing, since systemd may skip the service.
+  const requestedAt = new Date(Math.floor(Date.now() / 1000) * 1000);
+  await startService(plan);
+  signal.throwIfAborted();
+  return classifyTimerRun({ ...(await readServiceState(plan)), startedAt: requestedAt }, await readUpkeepResults(dir));
+}
+
+export function notRunFinding(plan: Plan, reason: string): Finding {
+  const selinux = existsSync('/sys/fs/selinux/enforce')
+    ? '; with SELinux, keep Node.js, Quorate and the passphrase file outside /root and /home'
+    : '';
+  return {
+    what: `${timerUnitName(plan)} has not run upkeep: ${reason}`,
+    hint: `see ${serviceStatusCommand(plan)}${selinux}`,
+  };
+}
