@@ -101,7 +101,7 @@ const open: Readonly<Record<string, Files>> = {
   },
   'a command that waits in a loop': {
     'a.yml': service(
-      `image: ${image}\ncommand: bash -c 'until nslookup a &>/dev/null; do sleep 1; done; etcd ${flags}'`,
+      `image: ${image}\ncommand: |\n  bash -c\n  'until nslookup a &>/dev/null; do\n    sleep 1\n  done\n  etcd ${flags}'`,
     ),
   },
   'a manifest above 1 MiB': {

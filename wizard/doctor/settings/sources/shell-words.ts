@@ -58,6 +58,10 @@ export function expandWord({ parts, value, text }: Word, lookup: VariableLookup)
 
 /** Splits a command as Compose does: by the shell's quotes, without expanding anything. */
 export function splitCommand(text: string): string[] {
-  const { command } = parse(`: ${text.replaceAll('\\\n', '').replaceAll('\n', ' ')}`).commands[0] ?? {};
+  // Within quotes, line breaks stay: they separate the commands of `sh -c`.
+  const line = text
+    .replaceAll('\\\n', '')
+    .replace(/"(?:[^"\\]|\\.)*"|'[^']*'|\\.|\n/gs, (token) => (token === '\n' ? ' ' : token));
+  const { command } = parse(`: ${line}`).commands[0] ?? {};
   return command?.type === 'Command' ? command.args.map((word) => (word.type === 'Word' ? word.value : word.text)) : [];
 }
