@@ -156,6 +156,9 @@ withSchedulers.serial('upkeep counts as installed once systemd has run it', asyn
   await machine.run('systemctl unmask polkit');
   t.notRegex(await run('quorate upkeep --install && quorate upkeep --status'), /warning/);
 
+  const withoutPlan = 'quorate cert issue client ci && quorate upkeep --install 2>&1 && quorate upkeep --uninstall';
+  t.regex(await machine.run(withoutPlan), /first run succeeded\nremoved /);
+
   await machine.stop();
   await machine.boot();
   const timerState = `runuser -u ada -- env XDG_RUNTIME_DIR=/run/user/$(id -u ada) systemctl --user is-active ${unit}.timer || true`;

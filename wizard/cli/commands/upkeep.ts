@@ -36,7 +36,7 @@ import { reportError } from '../report.js';
 import type { Context } from './command.js';
 import { findHostInstallation } from './on-host.js';
 import { type Options, resolveOptionalPath } from './options.js';
-import { readPlan } from './plan-file.js';
+import { readPlanOrStandalone } from './plan-file.js';
 import { runUpkeepGuarded } from './upkeep-guard.js';
 
 /** `quorate upkeep`: exit code 1 if a task failed. */
@@ -44,11 +44,13 @@ export async function upkeepCommand(context: Context, given: Options): Promise<E
   refuseMixtures(given);
   const installation = await findHostInstallation(context, given);
   if (installation !== undefined) return upkeepOnHost(context, given, installation);
-  const plan = await readPlan(context);
+  const plan = await readPlanOrStandalone(context);
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, given, plan);
   const run = given.install === true ? install : runTasks;
-  const code = await runUpkeepGuarded(context, given, async () => run(context, given, await readPlan(context)));
+  const code = await runUpkeepGuarded(context, given, async () =>
+    run(context, given, await readPlanOrStandalone(context)),
+  );
   // Outside the guard, which holds the lease on the hosts that the timer's run needs.
   if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
   return code;
@@ -69,7 +71,8 @@ async function runTasks(context: Context, given: Options, plan: Plan): Promise<E
     },
   });
   if (isJson) terminal.json({ tasks: results });
-  else if (isQuiet) terminal.result('nothing is due');
+  else if (isQuiet && Object.values(results).every(({ warnings = [] }) => warnings.length === 0))
+    terminal.result('nothing is due');
   return codeOf(results);
 }
 
@@ -225,8 +228,10 @@ async function showStatus({ terminal, dir, now, flag }: Context, given: Options,
   return (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results);
 }
 
-function resultText({ ranAt, errors, last }: UpkeepResult): string {
-  if (errors.length > 0) return `failed: ${errors.join('; ')}`;
+function resultText({ ranAt, errors, warnings = [], last }: UpkeepResult): string {
+  const warned = warnings.map((text) => `warning: ${text}`);
+  if (errors.length > 0) return `failed: ${[...errors, ...warned].join('; ')}`;
+  if (warned.length > 0) return [...(last?.at === ranAt ? last.did : []), ...warned].join('; ');
   if (last === undefined) return 'nothing was due';
   return `${last.at === ranAt ? '' : `nothing was due; ${last.at}: `}${last.did.join('; ')}`;
 }

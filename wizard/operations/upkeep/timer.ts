@@ -11,7 +11,7 @@ import { executableLinkPath } from '../../packaging/archive.js';
 import { packageRoot } from '../../packaging/contents.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
 import { mainScriptPath } from '../../version.js';
-import { planFile } from '../../workspace/layout.js';
+import { pkiFolder, planFile } from '../../workspace/layout.js';
 import { foreignOwner } from '../../workspace/ownership.js';
 
 // The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
@@ -68,7 +68,8 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
   const user = isRoot() ? { user: String((await foreignOwner(dir))?.uid ?? 0) } : {};
   return upkeepUnits({
     cluster: plan.cluster.name,
-    plan: join(dir, planFile),
+    // A DIR for single certificates has only a CA.
+    plan: join(dir, existsSync(join(dir, planFile)) ? planFile : pkiFolder),
     command: commandOf(options),
     everyHours: backupSettings(plan).everyHours,
     ...(passphraseFile === undefined ? {} : { input: passphraseFile }),
