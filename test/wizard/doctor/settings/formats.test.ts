@@ -189,6 +189,10 @@ const notUnderstood: Readonly<Record<string, Files>> = {
     'a.sh': 'docker run example/db etcd --listen-client-urls http://127.0.0.1:2379',
   },
   'a Compose project with a missing file': { 'a.yml': service(`image: ${image}`), '.env': 'COMPOSE_FILE=a.yml:b.yml' },
+  'a variable that is reset in a list': {
+    'compose.yml': service(`image: ${image}\nenvironment: [ETCD_NAME=a]`),
+    'compose.override.yml': service('environment: { ETCD_NAME: !reset null }'),
+  },
   'variables from a Secret': { 'a.yaml': deployment('envFrom: [{ secretRef: { name: a } }]') },
 };
 

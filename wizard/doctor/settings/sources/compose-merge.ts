@@ -3,7 +3,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { type Document, isNode, isScalar, visit } from 'yaml';
 import { pathExists } from '#pki';
-import { asRecord } from '../../../input.js';
+import { asRecord, valueAt } from '../../../input.js';
 import { doctorWarningFinding } from '../../finding.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import { type Environment, parseAssignment, type YamlMapping } from './launch.js';
@@ -78,6 +78,13 @@ const isFragment = (services: YamlMapping = {}): boolean =>
     .map(asRecord)
     .some(({ image, build, extends: parent }) => (image ?? build ?? parent) === undefined);
 
+/** Compose may keep a variable despite `!reset`, if an earlier file has it in a list. */
+function resetGaps(parts: readonly unknown[], service: string): string[] {
+  const environments = parts.map((services) => valueAt(services, service, 'environment'));
+  const resets = environments.some((each) => Object.keys(asRecord(each)).some((key) => key.startsWith('!reset ETCD_')));
+  return resets && environments.some(Array.isArray) ? ['the effect of !reset on a list of variables is unknown'] : [];
+}
+
 async function firstExisting(folder: string, names: readonly string[]): Promise<string[]> {
   for (const name of names) if (await pathExists(join(folder, name))) return [join(folder, name)];
   return [];
@@ -107,10 +114,12 @@ export async function readComposeServices(
   files: SourceFiles,
 ): Promise<ComposeService[]> {
   const [names, gaps]: [string[], string[]] = [[], []];
+  const parts: unknown[] = [];
   let merged: YamlMapping = {};
   for (const path of await projectPaths(file, dotenv, files)) {
     const part = path === file.path ? file : await files.at(path);
     const services = part && readServices(part, files);
+    parts.push(services);
     names.push(names.length === 0 ? (part?.name ?? path) : basename(path));
     gaps.push(...(part && services ? part.gaps : [`${path} can't be read`]));
     merged = mergeMappings(merged, services, (before, service) => mergeMappings(before, service, mergeSetting));
@@ -118,6 +127,6 @@ export async function readComposeServices(
   return Object.entries(merged).map(([name, settings]) => ({
     where: `${names.join(' + ')} (service ${name})`,
     settings: asRecord(settings),
-    gaps,
+    gaps: [...gaps, ...resetGaps(parts, name)],
   }));
 }
