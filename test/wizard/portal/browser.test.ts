@@ -5,6 +5,7 @@ import type { BrowserContext, Page } from 'playwright-core';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
 import { shared } from '../../shared.js';
+import { shell } from '../../shell.js';
 import { done, runPageLines, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
@@ -46,6 +47,9 @@ for (const engine of ['included', 'etcd'] as const) {
       const { stdout, stderr } = await runPageLines(portal, lines);
       t.regex(stdout, /^\/app\/first\n+renewed ann\.crt/m, stderr);
       t.true(await writes({ name: 'ann', folder: join(portal.home, 'ann') }));
+      const elsewhere = await shell(`bash -c '. ${portal.home}/ann/ann.env && test -f "$ETCDCTL_CERT"'`);
+      t.false(elsewhere.failed, elsewhere.stderr);
+      await done(t, portal.cluster, 'user', 'kit', join(portal.home, 'ann'));
       // Nothing is wider than a phone.
       t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
     },

@@ -106,7 +106,7 @@ export async function signedIn(t: ExecutionContext, portal: TestPortal, name: st
 
 export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(join(folder, file), 'utf8');
 
-/** Runs the lines that the last page shows, but renews only once: test/servers/portal.long.test.ts installs the timer. */
+/** Runs the lines that the last page shows, but renews only once: test/servers/scheduled-jobs.long.test.ts installs the timer. */
 export function runPageLines(
   { home }: TestPortal,
   lines: string,

@@ -2,6 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { quoteShell, quoteShellIfNeeded } from '#templates';
+import { removeKitLookup } from '../../artifacts/kit-location.js';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteValue } from '../../shown.js';
@@ -36,7 +37,9 @@ export async function findKit(folder: string): Promise<KitFolder> {
     throw noKit(`${folder} is not a client kit: ${quoteValue(name)} is not a valid user name`);
   const settings = await readText(join(folder, environment));
   if (settings.includes('\r')) throw windowsLines(join(folder, environment));
-  const unexpected = settings.split('\n').find((line) => !settingLine.test(line));
+  const unexpected = removeKitLookup(settings)
+    .split('\n')
+    .find((line) => !settingLine.test(line));
   if (unexpected !== undefined)
     throw tampered(`${join(folder, environment)} has an unexpected line: ${quoteValue(unexpected)}`);
   const [, endpoints = ''] = /^export ETCDCTL_ENDPOINTS='?([^'\n]*)'?$/m.exec(settings) ?? [];

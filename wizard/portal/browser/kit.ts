@@ -1,6 +1,7 @@
 // The key and the client kit. The private key is created here, and only put into the downloaded file.
 
 import { strToU8, zipSync } from 'fflate';
+import { addKitLookup } from '../../artifacts/kit-location.js';
 import { requireElement } from './page.js';
 
 /** In PEM. */
@@ -40,7 +41,8 @@ export function deviceName(): string {
 
 /** Offers the kit as a file, and shows the commands that install it. */
 export function presentKit({ name, files, example }: Kit, { privateKey }: KeyPair): HTMLAnchorElement {
-  const all = Object.entries({ ...files, [`${name}.key`]: privateKey });
+  const settings = addKitLookup(files[`${name}.env`] ?? '');
+  const all = Object.entries({ ...files, [`${name}.env`]: settings, [`${name}.key`]: privateKey });
   // Unix, with modes: only their user can read the files.
   const options = { os: 3, attrs: 0o100600 << 16 };
   const zipped = zipSync(Object.fromEntries(all.map(([file, text]) => [`${name}/${file}`, [strToU8(text), options]])));

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
-import { addKitLookup, removeKitLookup } from '../../../wizard/portal/kit-location.js';
+import { addKitLookup, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 
