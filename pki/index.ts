@@ -17,6 +17,7 @@ export {
   authorityState,
   readRootPem,
 } from './authority/folder.js';
+export { isCreatedByQuorate, validateAuthorityChain } from './authority/foreign-authority.js';
 export {
   type AuthorityCsrOptions,
   createAuthorityCsr,
@@ -49,6 +50,7 @@ export {
 export {
   createPkcs12,
   createTruststore,
+  openPkcs12,
   type Pkcs12Options,
   pkcs12PasswordProblem,
   type TruststoreOptions,
@@ -99,8 +101,16 @@ export {
 } from './lint/lint.js';
 export { crlRules as listLintRules } from './lint/list-rules.js';
 export { assertCsrAllowed, type CertifyRequest, csrNotes } from './policy/csr-policy.js';
-export type { FieldFinding, LeafRequest } from './policy/policy.js';
+export {
+  constraintFindings,
+  type FieldFinding,
+  findPeerDomain,
+  fitToConstraints,
+  type LeafRequest,
+} from './policy/policy.js';
+export { authorityPublicKey } from './token/key.js';
 export { isTokenUri, tokenUriProblems } from './token/uri.js';
+export { canSignAuthorities } from './verify/chain.js';
 export type { CertificateExpectations, CertificateUse } from './verify/content.js';
 export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.js';
 export { type Finding, type FindingCode, findingImpacts } from './verify/finding.js';
@@ -125,6 +135,7 @@ export {
 export type { Certificate } from './x509/certificate.js';
 export {
   type AuthorityChain,
+  certificatesOf,
   dayMs,
   haveSameKey,
   intermediatesOf,
@@ -137,6 +148,7 @@ export {
   publicKeyOf,
   rootOf,
 } from './x509/certificate.js';
+export { isPkcs12 } from './x509/contents.js';
 export { type CertificateRequest, maxCsrBytes, parseCertificateRequest, subjectValues } from './x509/csr.js';
 export {
   generateKey,
@@ -147,7 +159,7 @@ export {
   keyTypes,
   shortFingerprint,
 } from './x509/keys.js';
-export { looksLikeHost, parseSubtree, type Subtree } from './x509/name-constraints.js';
+export { looksLikeHost, parseSubtree, permitsName, type Subtree } from './x509/name-constraints.js';
 export { checkName, type NameKind, type SubjectName } from './x509/names.js';
 export {
   type CustomProfile,
@@ -159,6 +171,7 @@ export {
   type Profile,
   type ProfileChoice,
   peerName,
+  peerNameIn,
   profileName,
   profileProblems,
   profiles,

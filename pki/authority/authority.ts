@@ -11,6 +11,7 @@ import type { PendingCrl } from '../ledger/revocations.js';
 import { assertCsrAllowed, type CertifyRequest, csrNotes } from '../policy/csr-policy.js';
 import {
   computeValidity,
+  fitToConstraints,
   intermediateCaFindings,
   type LeafRequest,
   organizationOf,
@@ -21,7 +22,7 @@ import type { RevocationList } from '../signing/revocation-list.js';
 import type { Issuer } from '../signing/signer.js';
 import { loadSigningModule } from '../signing.js';
 import { type AuthorityKey, isOnToken } from '../token/key.js';
-import { pathLengthOf } from '../verify/chain.js';
+import { canSignAuthorities } from '../verify/chain.js';
 import { type AuthorityChain, type Certificate, parseCertificate, pemOf, rootOf } from '../x509/certificate.js';
 import { generateKey, type KeyType, keyFromPem, keyToPem } from '../x509/keys.js';
 import { clientCaProfile, profileName, reservedMemberNames, resolveProfile } from '../x509/profiles.js';
@@ -63,6 +64,8 @@ export interface IntermediateCaOptions {
   readonly days: number;
   /** The type of a new key. */
   readonly keyType: KeyType;
+  /** The domain of the name that identifies peers, which this CA must not sign. */
+  readonly peerDomain?: string | undefined;
   readonly keyPem?: string | undefined;
   readonly now: Date;
 }
@@ -94,10 +97,11 @@ export class Authority implements AuthorityChain {
    * not in a file yet. Calls may run concurrently.
    * @throws PkiError `request-refused` with every reason, `key-unreadable`, or a file error
    */
-  async issue(request: IssueRequest): Promise<Issued> {
+  async issue(wanted: IssueRequest): Promise<Issued> {
+    const request = fitToConstraints(wanted, this);
     const { keyPem, keyType, now } = request;
     const given = keyPem === undefined ? undefined : keyFromPem(keyPem, 'the key to be certified');
-    const reasons = requestFindings(request, this.certificate, now, given);
+    const reasons = requestFindings(request, this, now, given);
     if (reasons.length > 0) rejectRequest(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
     const key = given ?? (await generateKey(keyType));
     return { ...(await this.#certify(request, now, key)), keyPem: keyToPem(key) };
@@ -107,9 +111,10 @@ export class Authority implements AuthorityChain {
    * Certifies the key of a CSR. Everything but the key comes from `request`, not from the CSR.
    * @throws PkiError `request-refused` with every reason, including those about the CSR
    */
-  async certify(request: CertifyRequest): Promise<Certified> {
+  async certify(wanted: CertifyRequest): Promise<Certified> {
+    const request = fitToConstraints(wanted, this);
     const { csr, now } = request;
-    assertCsrAllowed(request, this.certificate);
+    assertCsrAllowed(request, this.certificate, this.issuers);
     const certified = await this.#certify(request, now, csr.publicKey);
     return {
       ...certified,
@@ -124,8 +129,9 @@ export class Authority implements AuthorityChain {
    * Certifies the key of an earlier certificate again. The caller must have verified that certificate.
    * @throws PkiError `request-refused` with every reason
    */
-  async recertify(request: LeafRequest, key: KeyObject, now: Date): Promise<Certified> {
-    const reasons = requestFindings(request, this.certificate, now, key);
+  async recertify(wanted: LeafRequest, key: KeyObject, now: Date): Promise<Certified> {
+    const request = fitToConstraints(wanted, this);
+    const reasons = requestFindings(request, this, now, key);
     if (reasons.length > 0) rejectRequest(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
     return this.#certify(request, now, key);
   }
@@ -141,10 +147,10 @@ export class Authority implements AuthorityChain {
    * it signs. Its key can be kept on another machine. Uses the existing key, if one is given.
    * @throws PkiError `request-refused` with every reason, such as that this CA may not sign other CAs
    */
-  async delegate({ commonName, days, keyType, keyPem, now }: IntermediateCaOptions): Promise<Issued> {
+  async delegate({ commonName, days, keyType, keyPem, peerDomain, now }: IntermediateCaOptions): Promise<Issued> {
     const reasons = intermediateCaFindings(
       { commonName, days },
-      { ...this.certificate, signsAuthorities: this.#signsAuthorities },
+      { ...this.certificate, signsAuthorities: canSignAuthorities(this) },
       now,
     );
     if (reasons.length > 0) rejectRequest(`the CA ${quote(commonName)}`, reasons);
@@ -159,7 +165,7 @@ export class Authority implements AuthorityChain {
     };
     const { signCertificate } = await loadSigningModule();
     const pem = await signCertificate(
-      { ...granted, profile: clientCaProfile, excluded: reservedMemberNames },
+      { ...granted, profile: clientCaProfile, excluded: reservedMemberNames(peerDomain) },
       this.#issuer,
     );
     return { ...(await this.#record('intermediate', toCertified(this, pem), now)), keyPem: keyToPem(key) };
@@ -177,11 +183,6 @@ export class Authority implements AuthorityChain {
     const entry = ledgerEntry(profile, parseCertificate(certificatePem, 'the new certificate'));
     await this.ledger.record(entry, derOfPem(certificatePem), now);
     return certified;
-  }
-
-  /** Whether path lengths allow a CA below this one. */
-  get #signsAuthorities(): boolean {
-    return [this.certificate, ...this.issuers].every((each, below) => (pathLengthOf(each) ?? Infinity) > below);
   }
 
   get #issuer(): Issuer {
@@ -277,7 +278,8 @@ export async function rejectExistingAuthority(folder: string): Promise<void> {
   const existing = await authorityState(folder);
   if (existing.state === 'absent') return;
   if (existing.state !== 'whole') throw existing.error;
-  const hint = 'a CA is never overwritten: use it, or choose another folder';
+  const hint =
+    'a CA is never overwritten: use it, or choose another folder; quorate cert rotate-ca --cert FILE --key FILE replaces the CA of a cluster';
   const { commonName } = existing.certificate;
   throw new PkiError('authority-exists', `${folder} already contains the CA ${commonName}`, { folder, hint });
 }

@@ -1,9 +1,11 @@
 // An intermediate CA that issues client certificates only. It has no ledger: the caller records what it issues.
+
 import type { KeyObject } from 'node:crypto';
 import type { Ledger } from '../ledger/ledger.js';
 import { newSerial } from '../ledger/serials.js';
 import { fieldFindings, rejectRequest, requestFindings } from '../policy/policy.js';
-import { type Certificate, parseCertificate } from '../x509/certificate.js';
+import { parseCertificates } from '../x509/bundle.js';
+import { type Certificate, parseCertificate, pemOf } from '../x509/certificate.js';
 import { type KeyType, keyFromPem, keyProblems, keyTypeOf } from '../x509/keys.js';
 import { derOfPem, ledgerEntry } from './authority.js';
 import { type Certified, signLeaf } from './leaf.js';
@@ -22,12 +24,19 @@ export interface ClientCertificateRequest {
 
 export class ClientAuthority {
   readonly certificate: Certificate;
+  /** The intermediate CAs above this one, without the root. */
+  readonly issuers: readonly Certificate[];
+  /** What a client presents after its own certificate. */
+  readonly chainPem: string;
   readonly #key: KeyObject;
   readonly #keyType: KeyType;
 
   /** @throws PkiError `key-unreadable`, `certificate-unreadable` */
   constructor(certificatePem: string, keyPem: string) {
-    this.certificate = parseCertificate(certificatePem, 'the CA for client certificates');
+    const chain = parseCertificates(Buffer.from(certificatePem), 'the CA for client certificates');
+    [this.certificate] = chain;
+    this.issuers = chain.slice(1);
+    this.chainPem = pemOf(chain);
     this.#key = keyFromPem(keyPem, 'the key of the CA for client certificates');
     this.#keyType = keyTypeOf(this.#key) ?? 'ecdsa-p256';
   }
@@ -41,11 +50,11 @@ export class ClientAuthority {
   /** @throws PkiError `request-refused` with every reason */
   async issue({ key, now, minutes, ...subject }: ClientCertificateRequest): Promise<Certified> {
     const request = { ...subject, profile: 'client', names: [] } as const;
-    const reasons = requestFindings(request, this.certificate, now, key);
+    const reasons = requestFindings(request, this, now, key);
     if (reasons.length > 0) rejectRequest(`the client ${JSON.stringify(subject.commonName)}`, reasons);
     const { certificate } = this;
     // The root is not needed: it is never presented.
-    const chain = { certificate, issuers: [certificate] };
+    const chain = { certificate, issuers: [...this.issuers, certificate] };
     const issuer = { certificatePem: certificate.pem, key: this.#key, keyType: this.#keyType, chain };
     const days = Math.min(request.days, (minutes ?? Number.POSITIVE_INFINITY) / minutesPerDay);
     return signLeaf(issuer, { request: { ...request, days }, serial: newSerial(now), now, key });

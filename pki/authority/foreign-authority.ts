@@ -1,7 +1,7 @@
 // Checks whether a CA that was created elsewhere can be used: finds everything that would make its certificates
 // invalid.
 
-import type { KeyObject } from 'node:crypto';
+import { createHash, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { pathLengthOf } from '../verify/chain.js';
 import { strengthFindings } from '../verify/content.js';
@@ -23,7 +23,8 @@ import {
   type UsageBit,
 } from '../x509/extensions.js';
 import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
-import { keyProblems } from '../x509/keys.js';
+import { keyProblems, publicKeyDer } from '../x509/keys.js';
+import { restrictsSubjects } from '../x509/name-constraints.js';
 
 interface ForeignAuthority {
   /** The signing certificate, then its issuers up to the root, in any order. */
@@ -72,6 +73,10 @@ function reasonsAgainst(certificate: Certificate, below: number, now: Date): str
     reasons.push(`it allows ${allowed} CAs below it, but there would be ${below}`);
   }
   try {
+    if (restrictsSubjects(certificate))
+      reasons.push(
+        'its name constraints require a directory name, which the subjects of members and users do not have',
+      );
     return [...reasons, ...fieldReasons(certificateFieldsOf(certificate))];
   } catch (error) {
     if (!(error instanceof DerError)) throw error;
@@ -101,3 +106,13 @@ function fieldReasons(fields: CertificateFields): string[] {
 /** Whether a CA has name constraints. Verifiers then reject certificates with other names. */
 export const hasNameConstraints = (certificate: Certificate): boolean =>
   findExtension(certificateFieldsOf(certificate), 'nameConstraints') !== undefined;
+
+/** Whether Quorate created this CA certificate. Other tools derive the subject key identifier differently. */
+export function isCreatedByQuorate(certificate: Certificate): boolean {
+  const key = publicKeyOf(certificate);
+  const identifier = findExtension(certificateFieldsOf(certificate), 'subjectKeyIdentifier')?.value.subarray(2);
+  return (
+    key !== undefined &&
+    identifier?.equals(createHash('sha256').update(publicKeyDer(key)).digest().subarray(0, 20)) === true
+  );
+}

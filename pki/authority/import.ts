@@ -16,9 +16,11 @@ import { Ledger } from '../ledger/ledger.js';
 import { fieldFindings, rejectRequest, subjectAttributeProblems } from '../policy/policy.js';
 import { loadSigningModule } from '../signing.js';
 import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken, type TokenLogin } from '../token/key.js';
+import { canSignAuthorities } from '../verify/chain.js';
 import {
   type AuthorityChain,
   type Certificate,
+  certificatesOf,
   keyMatchesCertificate,
   pemOf,
   rootOf,
@@ -61,7 +63,7 @@ export async function importAuthority(options: ImportOptions): Promise<ImportNot
   const chain = validateAuthorityChain({ ...options, key: authorityPublicKey(key) });
   await writeAuthority(folder, { ...chain, key: usable(key) }, now, passphrase);
   const list = 'its revocation list starts empty: certificates that were revoked earlier are not in it';
-  return [list, ...rootNotes(chain), ...certificateNotes(chain.certificate)];
+  return [list, ...rootNotes(chain), ...chainNotes(chain)];
 }
 
 export interface AuthorityCsrOptions {
@@ -138,7 +140,7 @@ export async function installAuthority({
   const [certificate, ...lists] = files;
   for (const { name, content, mode } of lists) await replaceFile(at(name), content, mode);
   await writeNewFile(at(certificate.name), certificate.content, certificate.mode);
-  return certificateNotes(chain.certificate);
+  return chainNotes(chain);
 }
 
 function nothingAsked(folder: string): PkiError {
@@ -174,7 +176,7 @@ async function renewAuthority(
     await ledger.close();
   }
   await replaceFile(join(folder, authorityFiles.certificate), pemOf([certificate, ...issuers]), publicMode);
-  return certificateNotes(certificate);
+  return chainNotes(chain);
 }
 
 const keyOf = ({ pem }: Certificate): KeyObject => toX509Certificate(pem, 'the certificate').publicKey;
@@ -194,13 +196,18 @@ const rootNotes = (chain: AuthorityChain): string[] =>
         `members trust ${rootOf(chain).commonName}: it must not sign any CA but ${chain.certificate.commonName}, since any other CA could issue a certificate for the user root`,
       ];
 
-const certificateNotes = (certificate: Certificate): string[] => [
-  ...(hasNameConstraints(certificate)
-    ? [`${certificate.commonName} has name constraints: certificates with other names are rejected`]
-    : []),
-  ...(canSignCrls(certificate)
+const chainNotes = (chain: AuthorityChain): string[] => [
+  ...certificatesOf(chain)
+    .filter(hasNameConstraints)
+    .map(({ commonName }) => `${commonName} has name constraints: certificates with other names are rejected`),
+  ...(canSignAuthorities(chain)
     ? []
     : [
-        `${certificate.commonName} lacks the key usage cRLSign: members use its revocation list, but openssl and other programs reject it`,
+        `the path length allows no CA below ${chain.certificate.commonName}, which rules out the portal (invitations, single sign-on): that needs pathlen:1`,
+      ]),
+  ...(canSignCrls(chain.certificate)
+    ? []
+    : [
+        `${chain.certificate.commonName} lacks the key usage cRLSign: members use its revocation list, but openssl and other programs reject it`,
       ]),
 ];

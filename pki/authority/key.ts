@@ -2,12 +2,12 @@
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { PkiError } from '../errors.js';
-import { isLink, readTextIfPresent } from '../files/read-files.js';
+import { isLink, readText, readTextIfPresent } from '../files/read-files.js';
 import { privateMode, replaceFile } from '../files/write-files.js';
-import { isOnToken } from '../token/key.js';
+import { type AuthorityKey, isOnToken } from '../token/key.js';
 import { publicKeyDer } from '../x509/keys.js';
-import { authorityAbsentError, authorityFiles, readAuthorityMaterial } from './folder.js';
-import { keyFileContent } from './opened-key.js';
+import { authorityAbsentError, authorityFiles, authorityState, readAuthorityMaterial } from './folder.js';
+import { keyFileContent, openAuthorityKey } from './opened-key.js';
 import { checkPassphrase, loadPrivateKey } from './passphrase.js';
 
 export interface PassphraseChange {
@@ -26,9 +26,7 @@ export interface PassphraseChange {
  */
 export async function changePassphrase({ folder, current, next }: PassphraseChange): Promise<void> {
   if (next !== undefined) checkPassphrase(next);
-  const parts = await readAuthorityMaterial(folder, current);
-  if (parts === undefined) throw authorityAbsentError(folder);
-  const { key } = parts;
+  const key = await openSigningKey(folder, current);
   if (isOnToken(key)) throw onToken(key.uri);
   const [path, rootPath] = [join(folder, authorityFiles.key), join(folder, authorityFiles.rootKey)];
   const rootPem = await readTextIfPresent(rootPath);
@@ -38,6 +36,15 @@ export async function changePassphrase({ folder, current, next }: PassphraseChan
   // repeated.
   if (root !== undefined) await seal(rootPath, root, next);
   await seal(path, key, next);
+}
+
+async function openSigningKey(folder: string, passphrase: string | undefined): Promise<AuthorityKey> {
+  const path = join(folder, authorityFiles.key);
+  if ((await authorityState(folder)).state === 'waiting')
+    return openAuthorityKey(await readText(path), path, passphrase);
+  const parts = await readAuthorityMaterial(folder, passphrase);
+  if (parts === undefined) throw authorityAbsentError(folder);
+  return parts.key;
 }
 
 /** Opens the root's key, which already has the new passphrase if the previous run was interrupted. */

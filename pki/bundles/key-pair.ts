@@ -10,7 +10,13 @@ import {
   writeNewFile,
   writeNewFiles,
 } from '../files/write-files.js';
-import { type FieldFinding, type LeafRequest, normalizeSubjectNames, organizationOf } from '../policy/policy.js';
+import {
+  type FieldFinding,
+  fitToConstraints,
+  type LeafRequest,
+  normalizeSubjectNames,
+  organizationOf,
+} from '../policy/policy.js';
 import { parseCertificates } from '../x509/bundle.js';
 import {
   type AuthorityChain,
@@ -95,7 +101,7 @@ export function keyPairFindings(
   if (trust.length === 0 && between !== undefined && between !== pemOf(intermediatesOf(authority))) {
     trust.push({ field: 'chain', reason: 'its file does not contain the intermediate certificates up to the root' });
   }
-  return [...missing, ...trust, ...contentFindings(certificate, wanted)];
+  return [...missing, ...trust, ...contentFindings(certificate, fitToConstraints(wanted, authority))];
 }
 
 function trustFindings(certificate: Certificate, ca: Certificate, now: Date): FieldFinding[] {

@@ -1,6 +1,6 @@
 // The older encryption of PKCS #12 (RFC 7292 appendix B and C): 3DES with a key that SHA-1 derives from the password.
 // Node has the cipher and the hash, but not the derivation.
-import { createCipheriv, createHash, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
 /** As in files of `openssl pkcs12 -legacy`. */
 export const legacyKdfIterations = 2048;
@@ -15,23 +15,32 @@ interface LegacyEncrypted {
 
 export function encryptLegacy(content: Uint8Array, password: string): LegacyEncrypted {
   const salt = randomBytes(8);
-  const derive = (purpose: keyof typeof purposes, octets: number): Buffer =>
-    derived(purposes[purpose], Buffer.from(`${password}\0`, 'utf16le').swap16(), salt).subarray(0, octets);
-  const cipher = createCipheriv('des-ede3-cbc', derive('key', 24), derive('iv', 8));
+  const cipher = createCipheriv('des-ede3-cbc', ...keyAndIv(password, salt, legacyKdfIterations));
   return { salt, encrypted: Buffer.concat([cipher.update(content), cipher.final()]) };
 }
 
-/** Derives 40 octets, enough for a 3DES key. */
-function derived(purpose: number, password: Buffer, salt: Buffer): Buffer {
-  const first = [salt, password].map(filled);
-  const once = hashed(purpose, Buffer.concat(first));
-  const next = first.flatMap((part) => blocksOf(part).map((block) => sumOf(block, repeated(once, blockOctets))));
-  return Buffer.concat([once, hashed(purpose, Buffer.concat(next))]);
+export const createLegacyDecipher = (password: string, salt: Buffer, iterations: number) =>
+  createDecipheriv('des-ede3-cbc', ...keyAndIv(password, salt, iterations));
+
+function keyAndIv(password: string, salt: Buffer, iterations: number): [key: Buffer, iv: Buffer] {
+  const encoded = Buffer.from(`${password}\0`, 'utf16le').swap16();
+  return [
+    derived(purposes.key, encoded, salt, iterations).subarray(0, 24),
+    derived(purposes.iv, encoded, salt, iterations).subarray(0, 8),
+  ];
 }
 
-function hashed(purpose: number, input: Buffer): Buffer {
+/** Derives 40 octets, enough for a 3DES key. */
+function derived(purpose: number, password: Buffer, salt: Buffer, iterations: number): Buffer {
+  const first = [salt, password].map(filled);
+  const once = hashed(purpose, Buffer.concat(first), iterations);
+  const next = first.flatMap((part) => blocksOf(part).map((block) => sumOf(block, repeated(once, blockOctets))));
+  return Buffer.concat([once, hashed(purpose, Buffer.concat(next), iterations)]);
+}
+
+function hashed(purpose: number, input: Buffer, iterations: number): Buffer {
   let hash = Buffer.concat([Buffer.alloc(blockOctets, purpose), input]);
-  for (let round = 0; round < legacyKdfIterations; round += 1) hash = createHash('sha1').update(hash).digest();
+  for (let round = 0; round < iterations; round += 1) hash = createHash('sha1').update(hash).digest();
   return hash;
 }
 

@@ -1,5 +1,6 @@
-// Creates PKCS #12 files (RFC 7292) for Java, Windows and browsers: key, certificate and chain in one file with a
+// Creates and reads PKCS #12 files (RFC 7292) for Java, Windows and browsers: key, certificate and chain in one file with a
 // password.
+import type { Pkcs12Contents } from './pkcs12-read.js';
 import type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
 
 export type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
@@ -32,4 +33,13 @@ export async function createPkcs12(options: Pkcs12Options): Promise<Buffer> {
 export async function createTruststore(options: TruststoreOptions): Promise<Buffer> {
   const { writeTruststore } = await import('./pkcs12-write.js');
   return writeTruststore(options);
+}
+
+/**
+ * Reads the key and the certificates of a file. Loads asn1js.
+ * @throws PkiError `passphrase-needed`, `passphrase-wrong`, `key-unreadable`, `certificate-unreadable`
+ */
+export async function openPkcs12(bytes: Buffer, where: string, password?: string): Promise<Pkcs12Contents> {
+  const { readPkcs12 } = await import('./pkcs12-read.js');
+  return readPkcs12(bytes, where, password);
 }

@@ -100,9 +100,16 @@ export interface CertifyRequest extends LeafRequest {
  * Checks whether a CA would grant this. Needs no key.
  * @throws PkiError `request-refused` with every reason
  */
-export function assertCsrAllowed(request: CertifyRequest, authority: Certificate): void {
+export function assertCsrAllowed(
+  request: CertifyRequest,
+  authority: Certificate,
+  issuers: readonly Certificate[] = [],
+): void {
   const { csr, now, commonName } = request;
-  const reasons = [...requestFindings(request, authority, now, csr.publicKey), ...csrFindings(csr, request)];
+  const reasons = [
+    ...requestFindings(request, { certificate: authority, issuers }, now, csr.publicKey),
+    ...csrFindings(csr, request),
+  ];
   if (keyMatchesCertificate(csr.publicKey, authority)) reasons.push({ field: 'key', reason: "it is the CA's own key" });
   if (reasons.length > 0)
     rejectRequest(`${profileName(request.profile)} ${quote(commonName)} from ${csr.where}`, reasons);

@@ -3,15 +3,16 @@
 import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { invisibleCharacters, quote } from '../files/text.js';
-import { dayMs } from '../x509/certificate.js';
+import { type AuthorityChain, certificatesOf, dayMs } from '../x509/certificate.js';
 import { keyProblems } from '../x509/keys.js';
-import { nameConstraintViolations } from '../x509/name-constraints.js';
+import { nameConstraintViolations, permitsName, permittedDomains } from '../x509/name-constraints.js';
 import { checkName, type SubjectName } from '../x509/names.js';
 import {
   clientCaProfile,
   isPeerName,
   type Profile,
   type ProfileChoice,
+  peerNameIn,
   profileName,
   profileProblems,
   profiles,
@@ -26,6 +27,10 @@ export interface LeafRequest {
   readonly organization?: string;
   /** Subject alternative names as text. Order and duplicates do not matter. */
   readonly names: readonly string[];
+  /** Those of `names` that are omitted if the CA's name constraints forbid them. */
+  readonly optionalNames?: readonly string[];
+  /** Replaces a common name that OpenSSL would reject under the CA's name constraints, such as an IP address. */
+  readonly fallbackCommonName?: string;
   readonly days: number;
 }
 
@@ -50,7 +55,7 @@ const backdatedMs = 5 * 60_000;
 
 export function requestFindings(
   request: LeafRequest,
-  authority: Validity & { readonly pem?: string },
+  authority: Validity | AuthorityChain,
   now: Date,
   key?: KeyObject,
 ): FieldFinding[] {
@@ -61,9 +66,9 @@ export function requestFindings(
     ...peerNameFindings(request),
     ...fieldFindings('organization', organizationReasons(organizationOf(request))),
     ...fieldFindings('names', nameReasons(request, profile)),
-    ...constraintFindings(request, authority),
+    ...('certificate' in authority ? constraintFindings(request, authority) : []),
     ...fieldFindings('days', daysReasons(request.days, profile)),
-    ...authorityFindings(authority, now),
+    ...authorityFindings('certificate' in authority ? authority.certificate : authority, now),
     ...fieldFindings('key', key === undefined ? [] : keyProblems(key)),
   ];
 }
@@ -81,19 +86,45 @@ export const fieldFindings = (
  */
 function withHost(name: SubjectName): SubjectName {
   if (name.kind === 'email') return { kind: 'dns', value: name.value.slice(name.value.lastIndexOf('@') + 1) };
-  if (name.kind !== 'uri') return name;
+  // Our own URIs are labels, and name no host.
+  if (name.kind !== 'uri' || name.value.startsWith('quorate:')) return name;
   const verdict = checkName(new URL(name.value).hostname.replace(/^\[|\]$/g, ''));
   return verdict.accepted ? verdict.name : name;
 }
 
-function constraintFindings({ names, commonName }: LeafRequest, { pem }: { readonly pem?: string }): FieldFinding[] {
-  if (pem === undefined) return [];
-  const hint = 'add the names to pki.nameConstraints and replace the CA first (quorate cert rotate-ca)';
-  return fieldFindings(
-    'names',
-    nameConstraintViolations({ pem }, normalizeSubjectNames(names).map(withHost), commonName),
-    hint,
+type RequestedNames = Pick<LeafRequest, 'commonName' | 'names' | 'optionalNames' | 'fallbackCommonName'>;
+
+/** Returns the request without the optional names that a CA of the chain forbids. */
+export function fitToConstraints<Request extends RequestedNames>(request: Request, chain: AuthorityChain): Request {
+  const { optionalNames = [], fallbackCommonName } = request;
+  const names = request.names.filter(
+    (name) => !optionalNames.includes(name) || permitsName(certificatesOf(chain), name),
   );
+  const fitted = { ...request, names };
+  if (fallbackCommonName === undefined || constraintFindings(fitted, chain).length === 0) return fitted;
+  return { ...fitted, commonName: fallbackCommonName };
+}
+
+/** A domain below which the chain allows the name of peers. Undefined if it has no permitted domain that does. */
+export function findPeerDomain(chain: AuthorityChain): string | undefined {
+  const authorities = certificatesOf(chain);
+  return authorities.flatMap(permittedDomains).find((domain) => permitsName(authorities, peerNameIn(domain)));
+}
+
+/** The names that a CA of the chain forbids. */
+export function constraintFindings({ names, commonName }: RequestedNames, chain: AuthorityChain): FieldFinding[] {
+  const authorities = certificatesOf(chain);
+  const subjectNames = normalizeSubjectNames(names);
+  const reasons = authorities.flatMap((each) =>
+    [subjectNames, subjectNames.map(withHost)].flatMap((form) => nameConstraintViolations(each, form, commonName)),
+  );
+  const needsPeerDomain = names.some((name) => isPeerName(name) && !permitsName(authorities, name));
+  const domain = needsPeerDomain ? findPeerDomain(chain) : undefined;
+  const hint =
+    domain === undefined
+      ? "use other names, or replace the CA first: add the names to pki.nameConstraints and run quorate cert rotate-ca, or with a company's CA that allows them, quorate cert rotate-ca --cert FILE --key FILE"
+      : `set pki.peerDomain to ${domain} in the plan`;
+  return fieldFindings('names', [...new Set(reasons)], hint);
 }
 
 function peerNameFindings({ profile, commonName, names }: LeafRequest): FieldFinding[] {
@@ -152,7 +183,7 @@ export const intermediateCaFindings = (
   ...fieldFindings(
     'authority',
     authority.signsAuthorities ? [] : ['its path length does not allow another CA below it'],
-    'quorate cert rotate-ca creates a CA that can sign an intermediate CA for the portal',
+    'quorate cert rotate-ca creates a CA that can sign an intermediate CA for the portal; for a company CA, add --cert FILE --key FILE of one with pathlen:1',
   ),
 ];
 

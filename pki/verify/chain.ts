@@ -2,7 +2,13 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { buildChain } from '../x509/bundle.js';
-import { type Certificate, isSignedBy, toX509Certificate } from '../x509/certificate.js';
+import {
+  type AuthorityChain,
+  type Certificate,
+  certificatesOf,
+  isSignedBy,
+  toX509Certificate,
+} from '../x509/certificate.js';
 import { tryParseDer } from '../x509/der.js';
 import { basicConstraints } from '../x509/extensions.js';
 import { certificateFieldsOf } from '../x509/fields.js';
@@ -131,3 +137,7 @@ export function pathLengthOf(certificate: Certificate): number | undefined {
     ? undefined
     : length.readUIntBE(0, length.length);
 }
+
+/** Whether path lengths allow another CA below the signing one. */
+export const canSignAuthorities = (chain: AuthorityChain): boolean =>
+  certificatesOf(chain).every((each, below) => (pathLengthOf(each) ?? Infinity) > below);

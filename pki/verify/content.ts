@@ -5,6 +5,7 @@ import { tryParseDer } from '../x509/der.js';
 import { findExtension, keyUsages } from '../x509/extensions.js';
 import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
 import { describeKey } from '../x509/keys.js';
+import { permitsName } from '../x509/name-constraints.js';
 import { checkName } from '../x509/names.js';
 import type { ExtendedUsage } from '../x509/profiles.js';
 import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
@@ -92,7 +93,12 @@ const signs = (fields: CertificateFields): boolean =>
   tryParseDer(() => keyUsages(fields)?.includes('digitalSignature') ?? true) ?? false;
 
 /** Checks the common name and the subject alternative names. */
-export function nameFindings(leaf: Certificate, path: string, expected: CertificateExpectations): Finding[] {
+export function nameFindings(
+  leaf: Certificate,
+  path: string,
+  expected: CertificateExpectations,
+  issuers = (): readonly Certificate[] => [],
+): Finding[] {
   const { commonName, names, forbiddenDomain } = expected;
   const has = leaf.names.map(({ value }) => value);
   const findings: Finding[] = [];
@@ -111,7 +117,10 @@ export function nameFindings(leaf: Certificate, path: string, expected: Certific
     findings.push(errorFinding(path, 'name-forbidden', `it has the forbidden name ${forbidden.join(', ')}`, again));
   if (names === undefined) return findings;
   const wanted = names.map(normalised);
-  const missing = wanted.filter((name) => !has.includes(name) && !has.includes(name.replace(/^[^.]+/, '*')));
+  // A name that the CA forbids can't be added by issuing the certificate again.
+  const missing = wanted
+    .filter((name) => !has.includes(name) && !has.includes(name.replace(/^[^.]+/, '*')))
+    .filter((name) => tryParseDer(() => permitsName(issuers(), name)) ?? true);
   if (missing.length > 0)
     findings.push(errorFinding(path, 'names-missing', `missing names: ${missing.join(', ')}`, again));
   const surplus = [...has.filter((name) => !wanted.includes(name)), ...leaf.otherNames];

@@ -4,7 +4,7 @@ import type { KeyPairPaths } from '../bundles/key-pair.js';
 import { PkiError } from '../errors.js';
 import { readText } from '../files/read-files.js';
 import { readCertificates } from '../x509/bundle.js';
-import { type Certificate, parseCertificate } from '../x509/certificate.js';
+import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.js';
 import { type ChainOptions, chainFindings, leafOf } from './chain.js';
 import { type CertificateExpectations, nameFindings, strengthFindings, usageFindings } from './content.js';
 import { dateFindings, daysLeft } from './dates.js';
@@ -51,6 +51,7 @@ export function servedChainFindings(
 ): Finding[] {
   const { served, path, trusted, now } = chain;
   const leaf = leafOf(served);
+  const issuers = () => issuersOf(leaf, [...served, ...(trusted ?? [])]) ?? [];
   const revoked = revocationFindings(leaf, path, expected.list);
   return [
     ...dateFindings(leaf, path, now),
@@ -59,7 +60,7 @@ export function servedChainFindings(
     // A revocation is reported once.
     ...(revoked.length > 0 ? [] : ledgerFindings(leaf, path, expected.register)),
     ...usageFindings(leaf, path, expected.use),
-    ...(expected.use === 'authority' ? [] : nameFindings(leaf, path, expected)),
+    ...(expected.use === 'authority' ? [] : nameFindings(leaf, path, expected, issuers)),
     ...served.flatMap((each) => strengthFindings(each, path)),
   ];
 }

@@ -191,6 +191,12 @@ export interface AuthorityChain {
   readonly issuers: readonly Certificate[];
 }
 
+/** The signing certificate first, the root last. */
+export const certificatesOf = ({ certificate, issuers }: AuthorityChain): readonly Certificate[] => [
+  certificate,
+  ...issuers,
+];
+
 /** The certificate that clients and servers trust. */
 export const rootOf = ({ certificate, issuers }: AuthorityChain): Certificate => issuers.at(-1) ?? certificate;
 

@@ -24,7 +24,8 @@ function kindOf(label: string): PemItemKind {
 const encodedPem = /LS0tLS1CRUdJT(?:[A-Za-z0-9+/]|(?<=^[A-Za-z0-9+/]{64}(?:[A-Za-z0-9+/]{12})?)\r?\n)+={0,2}/gm;
 
 /** RFC 7292 4: PKCS #12 begins with the integer 3 (its version), whereas a certificate begins with a sequence. */
-const isPkcs12 = (bytes: Buffer): boolean => /^30(?:80|8[1-4]..(?:..){0,3}|..)020103/.test(bytes.toString('hex', 0, 9));
+export const isPkcs12 = (bytes: Buffer): boolean =>
+  /^30(?:80|8[1-4]..(?:..){0,3}|..)020103/.test(bytes.toString('hex', 0, 9));
 
 /**
  * Returns all that a file contains: in PEM, DER, PKCS #7, or PEM within base64. DER that is damaged counts as a certificate.

@@ -21,7 +21,12 @@ interface Constraints {
 }
 
 /** The octets of a network are its address and its mask. */
-type Known = { readonly kind: 'dns'; readonly domain: string } | { readonly kind: 'ip'; readonly octets: Buffer };
+type Known =
+  | { readonly kind: 'dns' | 'email' | 'uri'; readonly domain: string }
+  | { readonly kind: 'ip'; readonly octets: Buffer }
+  | { readonly kind: 'directory' };
+
+type Issuer = { readonly pem: string };
 
 /** Parses a subtree. A single address becomes a network of one. Undefined for other texts. */
 export function parseSubtree(text: string): Subtree | undefined {
@@ -54,12 +59,16 @@ export function ipToBytes(address: string): Buffer {
   return Buffer.from(whole.map((group) => group.padStart(4, '0')).join(''), 'hex');
 }
 
-/** Caches the constraints of one CA, which are checked for every certificate. */
-let last: { readonly pem: string; readonly constraints: Constraints | undefined } | undefined;
+/** The constraints of a chain's CAs are checked for every certificate. */
+const cache = new Map<string, Constraints | undefined>();
+const maxCached = 16;
 
-function constraintsOf({ pem }: { readonly pem: string }): Constraints | undefined {
-  if (last?.pem !== pem) last = { pem, constraints: readConstraints(pem) };
-  return last.constraints;
+function constraintsOf({ pem }: Issuer): Constraints | undefined {
+  if (!cache.has(pem)) {
+    if (cache.size === maxCached) cache.clear();
+    cache.set(pem, readConstraints(pem));
+  }
+  return cache.get(pem);
 }
 
 /** @throws DerError */
@@ -76,7 +85,12 @@ function readConstraints(pem: string): Constraints | undefined {
 
 function knownOf(subtree: DerValue): Known[] {
   const [base] = readValues(expectTag(subtree, derTags.sequence, 'a subtree').content);
-  if (base?.tag === contextTag(2)) return [{ kind: 'dns', domain: base.content.toString('latin1').toLowerCase() }];
+  const domain = base?.content.toString('latin1').toLowerCase() ?? '';
+  if (base?.tag === contextTag(1)) return [{ kind: 'email', domain }];
+  if (base?.tag === contextTag(2)) return [{ kind: 'dns', domain }];
+  // An empty directory name, which Windows CAs write, matches every subject.
+  if (base?.tag === contextTag(4, true) && base.content.length > 2) return [{ kind: 'directory' }];
+  if (base?.tag === contextTag(6)) return [{ kind: 'uri', domain }];
   if (base?.tag === contextTag(7)) return [{ kind: 'ip', octets: base.content }];
   return [];
 }
@@ -87,6 +101,11 @@ function isWithin({ kind, value }: SubjectName, subtree: Known): boolean {
     // With a leading dot, only subdomains match.
     const domain = subtree.domain.replace(/^\./, '');
     return value.endsWith(`.${domain}`) || (value === domain && domain === subtree.domain) || domain === '';
+  }
+  if (subtree.kind !== 'ip') {
+    const { domain } = subtree;
+    const host = (kind === 'uri' ? new URL(value).hostname : value.slice(value.lastIndexOf('@') + 1)).toLowerCase();
+    return domain.startsWith('.') ? host.endsWith(domain) : ['', host, value.toLowerCase()].includes(domain);
   }
   const octets = ipToBytes(value);
   if (subtree.octets.length !== 2 * octets.length) return false;
@@ -100,6 +119,24 @@ function isAllowed(name: SubjectName, { permitted, excluded }: Constraints): boo
   return own.length === 0 || own.some((subtree) => isWithin(name, subtree));
 }
 
+/** Whether all of these CAs allow a subject alternative name. An invalid name is for the policy to reject. */
+export function permitsName(authorities: readonly Issuer[], text: string): boolean {
+  const verdict = checkName(text);
+  return (
+    !verdict.accepted || authorities.every((each) => nameConstraintViolations(each, [verdict.name], '').length === 0)
+  );
+}
+
+/** The domains that a CA is restricted to; none if it may sign any. */
+export const permittedDomains = (authority: Issuer): string[] =>
+  (constraintsOf(authority)?.permitted ?? []).flatMap((each) =>
+    each.kind === 'dns' && each.domain !== '' ? [each.domain.replace(/^\./, '')] : [],
+  );
+
+/** Whether subjects must begin with certain attributes, such as `DC=corp`. @throws DerError */
+export const restrictsSubjects = (authority: Issuer): boolean =>
+  constraintsOf(authority)?.permitted.some(({ kind }) => kind === 'directory') === true;
+
 /**
  * Whether OpenSSL treats a common name as a host name: two or more labels. It then checks the name constraints for it,
  * if the certificate has no DNS names (X509_verify_cert). Go has ignored common names since 1.15.
@@ -109,7 +146,7 @@ export const looksLikeHost = (commonName: string): boolean =>
 
 /** Returns why verifiers would reject a certificate with these names: the CA must not sign them. */
 export function nameConstraintViolations(
-  authority: { readonly pem: string },
+  authority: Issuer,
   names: readonly SubjectName[],
   commonName: string,
 ): string[] {

@@ -53,14 +53,21 @@ export type ProfileChoice = LeafProfile | CustomProfile;
  */
 export const peerName = 'peer.quorate.internal';
 
+/** `peerName`, moved below a domain for a CA whose name constraints allow no others. */
+export const peerNameIn = (domain: string | undefined): string =>
+  domain === undefined ? peerName : `${peerName}.${domain}`;
+
 /**
  * Names reserved for members: etcd treats any certificate with `peerName`, or a wildcard matching it, as a member's.
  */
-export const reservedMemberNames = [{ kind: 'dns', value: 'quorate.internal' }] as const;
+export const reservedMemberNames = (peerDomain: string | undefined) =>
+  [...new Set([peerName, peerNameIn(peerDomain)])].map(
+    (name) => ({ kind: 'dns', value: name.slice(name.indexOf('.') + 1) }) as const,
+  );
 
 /** Go matches a host by its name, by a wildcard for the first label, and before 1.15 by the common name. */
 export const isPeerName = (text: string): boolean =>
-  [peerName, peerName.replace(/^[^.]+/, '*')].includes(text.toLowerCase().replace(/\.$/, ''));
+  [peerName, peerName.replace(/^[^.]+/, '*')].some((name) => `${text.toLowerCase()}.`.startsWith(`${name}.`));
 
 /** The maximum validity of member and client certificates, in days. */
 export const leafDaysMax = 3650;
