@@ -15,7 +15,7 @@ export interface PortalFiles {
   readonly contact: PortalEndpoint;
   readonly authority: ClientAuthority;
   readonly seal: Uint8Array;
-  /** The CA bundle of the members, and the fingerprints in it. */
+  /** The CA bundle of the members, and the fingerprints of these CAs and of the intermediates above the portal's. */
   readonly trust: string;
   readonly trusts: readonly string[];
   readonly server: { readonly cert: string; readonly key: string };
@@ -71,7 +71,9 @@ export async function readPortalFiles(folder: string): Promise<PortalFiles> {
     signingKey: deriveSigningKey(seal, createPrivateKey(key)),
     providerCas: new Map(await Promise.all(oidcCaFiles(settings).map(readCa))),
     trust: await read('ca'),
-    trusts: (await readCertificates(join(folder, portalFiles.ca))).map(({ fingerprint }) => fingerprint),
+    trusts: [...(await readCertificates(join(folder, portalFiles.ca))), ...authority.issuers].map(
+      ({ fingerprint }) => fingerprint,
+    ),
     server,
     signInSecret: settings.signIn?.secretFile === undefined ? undefined : (await read('signInSecret')).trim(),
     revoked: new Set(revoked.map(({ serial }) => serial)),

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { authorityState, type Ledger, parseCertificate, readRootPem } from '#pki';
+import { authorityState, type Ledger, rootOf } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { validUserCertificates } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
@@ -38,11 +38,14 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   if (portal === undefined || !(await hasPortal(plan, dir))) return { users: [], complete: true };
   const authority = await authorityState(join(dir, newCaFolder));
   if (authority.state !== 'whole') return { users: [], complete: false };
-  const { fingerprint } = parseCertificate(await readRootPem(join(dir, newCaFolder)), newCaFolder);
+  const { fingerprint } = authority.certificate;
   const view = await synchronizePortal(plan, dir, now);
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const hasChain = ({ chainedTo }: IssuedCertificate): boolean => chainedTo === authority.certificate.commonName;
   const isReady = (each: IssuedCertificate): boolean => hasChain(each) && each.trusts?.includes(fingerprint) === true;
+  // A company's next CA may have the same name as the old one.
+  const usedOldScript = (each: IssuedCertificate): boolean =>
+    hasChain(each) && each.trusts?.includes(rootOf(authority).fingerprint) !== true;
   const people = (view.store?.people ?? []).filter(
     (each) => each.roles.length > 0 && !predatesRemoval(each, view.revocations),
   );
@@ -67,7 +70,7 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
     }
     const readyKeys = new Set(certificates.filter(isReady).map(certificateDeviceId));
     const behind = certificates.filter((each) => !readyKeys.has(certificateDeviceId(each)));
-    return behind.length === 0 ? [] : [notRenewed(name, behind, behind.some(hasChain), contact)];
+    return behind.length === 0 ? [] : [notRenewed(name, behind, behind.some(usedOldScript), contact)];
   });
   return { users, complete: view.store !== undefined || view.journalRead };
 }

@@ -121,7 +121,7 @@ export class RenewalService {
       });
     const recent = await this.#recentOf(last);
     const issued = recent ?? (await issueUserCertificate(context, last, key));
-    const { issuer: chainedTo, pem } = files.authority.certificate;
+    const { issuer: chainedTo } = files.authority.certificate;
     const trusts = kind === 'certificate' ? last.trusts : [...files.trusts];
     await register.record({ ...issued, chainedTo, trusts, signsRequests: kind === 'signed' });
     // A removal since the first check may have missed the new certificate, which must then not leave the portal.
@@ -130,7 +130,7 @@ export class RenewalService {
       context.log('renewed', { name, device: issued.device, serial: issued.serial, ends: issued.ends });
     const endpoints = files.settings.endpoints.join(',');
     return {
-      certificate: issued.certificate + pem,
+      certificate: issued.certificate + files.authority.chainPem,
       ca: files.trust,
       endpoints,
       portal: portalLink(files.contact, '/'),

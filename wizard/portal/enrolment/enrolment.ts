@@ -209,7 +209,7 @@ export class Enrolment {
       event = 'issued';
       const issued = await this.#issue(id, next, key);
       return {
-        next: { ...next, state: 'joined', certificate: issued.certificate + context.files.authority.certificate.pem },
+        next: { ...next, state: 'joined', certificate: issued.certificate + context.files.authority.chainPem },
         issued,
       };
     });

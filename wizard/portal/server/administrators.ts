@@ -1,4 +1,4 @@
-import { parseCertificate } from '#pki';
+import { isSignedBy, parseCertificate } from '#pki';
 import { rootUserAndRole } from '../../plan/plan.js';
 import type { PortalContext } from '../context.js';
 import { readUserPermissions } from '../issuing.js';
@@ -27,10 +27,15 @@ export class AdminAuthenticator {
     await register.revocations();
     if (register.isRevoked(serial) || (await records.revoked()).includes(serial))
       throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked`);
-    if (parseCertificate(certificate.raw, 'the client').issuer === files.authority.certificate.commonName) {
+    const client = parseCertificate(certificate.raw, 'the client');
+    const [clusterCa] = files.authority.issuers;
+    if (client.issuer === files.authority.certificate.commonName) {
       if (!isIssuedByPortal(files, certificate))
         throw certificateRejectedError("an earlier key of the portal's CA signed it");
       await register.validRecord(name, serial);
+    } else if (clusterCa !== undefined && !isSignedBy(client, clusterCa)) {
+      // TLS accepts every CA below the root, including one that a rotation has replaced.
+      throw certificateRejectedError(`the certificate of ${name} is not from ${clusterCa.commonName}`);
     }
     if (!(await readUserPermissions(this.#context, name, certificateRejectedError)).isRoot)
       throw new EnrolmentError(
