@@ -2,4 +2,5 @@
 
 export { checkSettings, describeSetting } from './config/checks/settings.js';
 export { flagNames, flagToEnvName } from './config/flags/flags.js';
+export { replacedCaSerial, toCertificateId } from './tls/certificate-id.js';
 export { cipherSuiteNames } from './tls/protocol.js';

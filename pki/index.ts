@@ -20,6 +20,7 @@ export {
 export { isCreatedByQuorate, validateAuthorityChain } from './authority/foreign-authority.js';
 export {
   type AuthorityCsrOptions,
+  authorityNotes,
   createAuthorityCsr,
   type ImportOptions,
   type InstallOptions,

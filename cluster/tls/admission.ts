@@ -6,6 +6,7 @@ import {
   type CertificateId,
   cachedPeerChain,
   isMemberChain,
+  isSignedChain,
   mayBeMemberCertificate,
   peerCertificateOf,
   profileOf,
@@ -107,8 +108,15 @@ export class TlsAdmissionControl {
   }
 
   #distrust(chain: readonly CertificateId[]): CertificateRejection | undefined {
-    const revoked = this.#material.pair.revocation?.revokedOf(chain);
-    if (revoked === undefined) return undefined;
+    const { revocation, authorities } = this.#material.pair;
+    const revoked = revocation?.revokedOf(chain);
+    if (revoked === undefined) {
+      const [own] = chain;
+      if (own === undefined || revocation?.hasReplacedCas !== true || isSignedChain(chain, authorities))
+        return undefined;
+      const hint = 'send the certificate with the intermediate CAs that signed it, and no others';
+      return { reason: 'its chain does not lead to a trusted CA', hint, subject: own.subject, serial: own.serial };
+    }
     const whose = revoked === chain[0] ? 'its certificate was' : 'a CA of its certificate was';
     const hint = `issue a new certificate; revocation list: ${this.#material.files.crl}`;
     return { reason: `${whose} revoked`, hint, subject: revoked.subject, serial: revoked.serial };

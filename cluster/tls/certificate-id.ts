@@ -153,22 +153,39 @@ function isForClients(certificate: X509Certificate): boolean {
   return usages.includes(clientAuth) && !usages.includes(serverAuth);
 }
 
-/**
- * Whether a chain leads to a trusted CA without passing through a CA for clients, such as the portal's. The signatures are verified
- * again: Node reports a chain by names alone, so the other side could send a decoy that hides the CA which OpenSSL has verified.
- */
+/** Whether a chain leads to a trusted CA without passing through a CA for clients, such as the portal's. */
 export function isMemberChain(chain: readonly CertificateId[], authorities: readonly X509Certificate[]): boolean {
+  if (chain.slice(1).some(({ raw }) => isForClients(new X509Certificate(raw)))) return false;
+  return isSignedChain(
+    chain,
+    authorities.filter((each) => !isForClients(each)),
+  );
+}
+
+/**
+ * Verifies the signatures up to a trusted CA again: Node reports a chain by names alone, so the other side could send a decoy that
+ * hides the CA which OpenSSL has verified.
+ */
+export function isSignedChain(chain: readonly CertificateId[], authorities: readonly X509Certificate[]): boolean {
   const certificates = chain.map(({ raw }) => new X509Certificate(raw));
-  if (certificates.slice(1).some(isForClients)) return false;
   for (const [at, certificate] of certificates.entries()) {
     const isIssuer = (issuer: X509Certificate): boolean => certificate.verify(issuer.publicKey);
-    if (authorities.some((each) => !isForClients(each) && (isIssuer(each) || each.raw.equals(certificate.raw))))
-      return true;
+    if (authorities.some((each) => isIssuer(each) || each.raw.equals(certificate.raw))) return true;
     const next = certificates[at + 1];
     if (next === undefined || !next.ca || !isIssuer(next)) return false;
   }
   return false;
 }
+
+/** `Quor` in ASCII. */
+export const replacedCaPrefix = '51756F72';
+
+/**
+ * The number under which a revocation list names a CA that its issuer has replaced. Only the root could revoke the real serial
+ * number, which may also be too short to be unique.
+ */
+export const replacedCaSerial = ({ holder }: CertificateId): string =>
+  replacedCaPrefix + Buffer.from(holder, 'base64').toString('hex', 0, 16).toUpperCase();
 
 /** An extension's value is DER inside an OCTET STRING. */
 const textIn = (value: DerValue | undefined): string =>

@@ -1,5 +1,5 @@
 import { constants, type VerifyPublicKeyInput, verify, type X509Certificate } from 'node:crypto';
-import { type CertificateId, subjectNameDer } from './certificate-id.js';
+import { type CertificateId, replacedCaPrefix, replacedCaSerial, subjectNameDer } from './certificate-id.js';
 import {
   type DerValue,
   derItems,
@@ -134,15 +134,21 @@ const uniqueLength = 32;
 /** Revoked certificates by issuer and serial number, because two CAs may use the same serial numbers. */
 export class CrlSet {
   readonly #revoked = new Map<string, ReadonlySet<string>>();
+  readonly #replacedCas = new Set<string>();
   /** The earliest time at which one of the lists should have been replaced. */
   readonly nextUpdate: Date | undefined;
 
   constructor(crls: readonly Crl[]) {
     for (const { issuer, revoked } of crls) {
       this.#revoked.set(issuer, new Set([...(this.#revoked.get(issuer) ?? []), ...revoked]));
+      for (const serial of revoked) if (serial.startsWith(replacedCaPrefix)) this.#replacedCas.add(serial);
     }
     const times = crls.flatMap(({ nextUpdate }) => nextUpdate?.getTime() ?? []);
     this.nextUpdate = times.length === 0 ? undefined : new Date(Math.min(...times));
+  }
+
+  get hasReplacedCas(): boolean {
+    return this.#replacedCas.size > 0;
   }
 
   get size(): number {
@@ -156,10 +162,16 @@ export class CrlSet {
    */
   revokedOf(chain: readonly CertificateId[]): CertificateId | undefined {
     const isListed = (issuer: string, serial: string): boolean => this.#revoked.get(issuer)?.has(serial) === true;
-    return chain.find(
-      ({ issuer, serial }, at) =>
-        isListed(issuer, serial) ||
-        (serial.length >= uniqueLength && chain.slice(at + 1).some((above) => isListed(above.issuer, serial))),
+    const replaced = this.hasReplacedCas
+      ? chain.find((each) => this.#replacedCas.has(replacedCaSerial(each)))
+      : undefined;
+    return (
+      replaced ??
+      chain.find(
+        ({ issuer, serial }, at) =>
+          isListed(issuer, serial) ||
+          (serial.length >= uniqueLength && chain.slice(at + 1).some((above) => isListed(above.issuer, serial))),
+      )
     );
   }
 }

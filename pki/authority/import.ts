@@ -63,7 +63,7 @@ export async function importAuthority(options: ImportOptions): Promise<ImportNot
   const chain = validateAuthorityChain({ ...options, key: authorityPublicKey(key) });
   await writeAuthority(folder, { ...chain, key: usable(key) }, now, passphrase);
   const list = 'its revocation list starts empty: certificates that were revoked earlier are not in it';
-  return [list, ...rootNotes(chain), ...chainNotes(chain)];
+  return [list, ...authorityNotes(chain)];
 }
 
 export interface AuthorityCsrOptions {
@@ -188,6 +188,9 @@ function usable(key: AuthorityKey): AuthorityKey {
     `keys of type ${describeKey(authorityPublicKey(key))} cannot be used for a CA`,
   );
 }
+
+/** What the user should know about a CA that was created elsewhere. */
+export const authorityNotes = (chain: AuthorityChain): ImportNotes => [...rootNotes(chain), ...chainNotes(chain)];
 
 const rootNotes = (chain: AuthorityChain): string[] =>
   chain.issuers.length === 0

@@ -51,7 +51,9 @@ export function loadPrivateKey(pem: string, where: string, passphrase?: string):
 export function checkEncryptedKeyFormat(pem: string, where: string): void {
   const label = 'ENCRYPTED PRIVATE KEY';
   if (!pem.includes(`-----BEGIN ${label}-----`)) return;
-  const der = decodeToDer(Buffer.from(pem), { code: 'key-unreadable', what: 'encrypted key', labels: [label], where });
+  // `openssl pkcs12` writes certificates and key to one file.
+  const key = pem.replace(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g, '');
+  const der = decodeToDer(Buffer.from(key), { code: 'key-unreadable', what: 'encrypted key', labels: [label], where });
   try {
     readChildren(readValue(der), derTags.sequence, 'the encrypted key');
   } catch (cause) {

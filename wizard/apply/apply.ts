@@ -127,7 +127,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   const users = interruptedPid === undefined ? options.users : undefined;
   const artifacts = await artifactsOf(plan, dir, { ...options, users });
   const swept = await sweep(dir, artifacts);
-  const steps = await stepsFor(artifacts, dir, now());
+  const steps = [...(await stepsFor(artifacts, dir, now()))];
   if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));
   const run = new ArtifactRunContext(options);
   let done = 0;
@@ -145,6 +145,12 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
     if (warning !== undefined) say(warning);
     for (const phase of Object.values(artifactPhases)) {
+      if (phase === artifactPhases.revocations && run.hasNewCrl) {
+        const copies = artifacts.filter(
+          (each) => handlerOf(each).phase === phase && !steps.some(({ artifact }) => artifact === each),
+        );
+        steps.push(...(await stepsFor(copies, dir, now())));
+      }
       const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);
       await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);

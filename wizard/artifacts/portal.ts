@@ -30,6 +30,9 @@ export const oidcCaFiles = ({ signIn, jobs = [] }: PortalSettings): readonly str
   ...new Set([signIn, ...jobs].flatMap((provider) => provider?.caFile ?? [])),
 ];
 
+/** The common name of the portal's certificate if the CA forbids its IP address there. No user can have this name. */
+export const portalFallbackName = 'Quorate portal';
+
 const authorityDays = 365;
 
 const ownKeyPair = (keyPair: CopiedKeyPair): Artifact[] => [
@@ -57,7 +60,13 @@ export function portalArtifacts(plan: Plan): Artifact[] {
     keyPath: at('key'),
     title: 'certificate of the portal',
     keyType,
-    request: { profile: 'server', commonName: portal.host, names: [portal.host], days: certDays },
+    request: {
+      profile: 'server',
+      commonName: portal.host,
+      fallbackCommonName: portalFallbackName,
+      names: [portal.host],
+      days: certDays,
+    },
   } as const;
   return [
     { kind: 'folder', path: folder, mode: privateFolderMode },
@@ -69,6 +78,7 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       commonName: `${cluster.name} clients CA`,
       keyType,
       days: authorityDays,
+      peerDomain: pki.peerDomain,
       neighbour: portal.key === undefined ? server : undefined,
     },
     ...(portal.certificate !== undefined && portal.key !== undefined

@@ -21,6 +21,8 @@ export class ArtifactRunContext {
   readonly passphrases: PassphraseSource;
   /** By user. Each password is hashed once: hashing is slow, and all members should get the same file. */
   readonly hashes = new Map<string, Promise<string>>();
+  /** Set by a step that has signed a revocation list, whose copies are then outdated. */
+  hasNewCrl = false;
   #authority: Promise<Authority> | undefined;
   #outgoing: Promise<Authority> | undefined;
   #trust: Promise<string> | undefined;

@@ -1,27 +1,53 @@
 // Changes to the CA of DIR that apply does not make. Replacing it is in rotation/.
 
+import { createPublicKey, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import {
+  type AuthorityChain,
+  authorityFiles,
+  authorityPublicKey,
   authorityState,
   changePassphrase,
   createAuthority,
   createAuthorityCsr,
+  haveSameKey,
+  type ImportOptions,
   importAuthority,
   installAuthority,
+  isTokenUri,
   openAuthority,
   PkiError,
+  parseCertificateRequest,
   pathExists,
+  readText,
+  validateAuthorityChain,
 } from '#pki';
 import { authorityArtifact } from '../artifacts/desired.js';
+import { WizardError } from '../errors.js';
+import { withPeerDomain } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
+import { commonNameLengthMax } from '../plan/rules.js';
 import type { Session } from '../session.js';
 import { protectFromGit } from '../workspace/gitignore.js';
-import { issuedFolder, pkiFolder } from '../workspace/layout.js';
+import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
+import { editPlan } from '../workspace/plan-store.js';
 import { listCaFolders } from '../workspace/rotation-stage.js';
+import {
+  findLiveConflicts,
+  findPlanConflicts,
+  omittedNameNotes,
+  requireSuccessor,
+  withNeededPeerDomain,
+} from './ca-checks.js';
 
 type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
-type ForeignCa = Omit<Parameters<typeof importAuthority>[0], 'folder' | 'now'>;
+
+/** A CA that was created elsewhere. */
+export type SuppliedCa = Pick<ImportOptions, 'certificates' | 'key'>;
+
+/** Shows warnings, if there are any, and rejects if the user does not want to continue. */
+export type ConfirmWarnings = (warnings: readonly string[]) => Promise<void>;
 
 const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) => Promise<Result>): Promise<Result> =>
   withLock(dir, { signal }, async () => {
@@ -29,9 +55,89 @@ const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) =
     return change(join(dir, pkiFolder));
   });
 
+/** @throws WizardError `rotation` if DIR has none · PkiError */
+export async function readSigningCa(dir: string) {
+  const existing = await authorityState(join(dir, pkiFolder));
+  if (existing.state === 'absent')
+    throw new WizardError('rotation', `${dir} has no CA`, { dir, hint: 'quorate apply creates one' });
+  if (existing.state !== 'whole') throw existing.error;
+  return existing;
+}
+
+/** The passphrase for the key of the next CA: during a rotation, commands open both keys with one. */
+export async function inheritedPassphrase({
+  dir,
+  passphrases,
+}: Pick<CaSession, 'dir' | 'passphrases'>): Promise<string | undefined> {
+  const { keyUri, keyIsEncrypted } = await readSigningCa(dir);
+  // The PIN of a token can't be reused as the passphrase of a file.
+  if (keyUri !== undefined) return passphrases.forNew();
+  if (!keyIsEncrypted) return undefined;
+  return passphrases.open(async (passphrase) => {
+    await (await openAuthority(join(dir, pkiFolder), passphrase)).close();
+    return passphrase;
+  });
+}
+
+/** `demo CA` -> `demo CA 2` -> `demo CA 3` */
+export function nextCaName(name: string): string {
+  const [, stem = name, number = '1'] = /^(.*) (\d{1,6})$/.exec(name) ?? [];
+  const end = ` ${Number(number) + 1}`;
+  return (
+    [...stem]
+      .slice(0, commonNameLengthMax - end.length)
+      .join('')
+      .trimEnd() + end
+  );
+}
+
+/** Sets `pki.peerDomain` if the CA needs it, unless members exist, which would have to be restarted for it. */
+async function fitNewPlan(dir: string, plan: Plan, chain: AuthorityChain): Promise<Plan> {
+  return (await pathExists(join(dir, membersFolder))) ? plan : withNeededPeerDomain(plan, chain);
+}
+
+/** Adapts a plan that is not written yet to a CA that was imported before. */
+export async function fitPlanToCa(dir: string, plan: Plan): Promise<Plan> {
+  const ca = await authorityState(join(dir, pkiFolder));
+  return ca.state === 'whole' ? withNeededPeerDomain(plan, ca) : plan;
+}
+
+/** Adapts the plan file to the CA of DIR. @returns notes */
+async function adaptPlanFile(dir: string, plan: Plan | undefined): Promise<readonly string[]> {
+  if (plan === undefined) return [];
+  const ca = await readSigningCa(dir);
+  const fitted = await fitNewPlan(dir, plan, ca);
+  const notes = omittedNameNotes(fitted, ca);
+  const { peerDomain } = fitted.pki;
+  if (fitted === plan || peerDomain === undefined) return notes;
+  await editPlan(dir, (text) => withPeerDomain(text, peerDomain));
+  return [...notes, `set pki.peerDomain to ${peerDomain} in the plan, so that etcd members recognize each other`];
+}
+
+interface CaChecks {
+  /** Undefined if DIR has none. */
+  readonly plan: Plan | undefined;
+  readonly confirmWarnings: ConfirmWarnings;
+}
+
 /** Imports a CA that was created elsewhere. @returns notes about its limits */
-export const importCa = (session: CaSession, ca: ForeignCa): Promise<readonly string[]> =>
-  changeCa(session, (folder) => importAuthority({ ...ca, folder, now: session.now() }));
+export const importCa = (
+  session: CaSession,
+  ca: SuppliedCa & Pick<ImportOptions, 'passphrase'>,
+  { plan, confirmWarnings }: CaChecks,
+): Promise<readonly string[]> =>
+  changeCa(session, async (folder) => {
+    const { dir, signal } = session;
+    const now = session.now();
+    if (plan !== undefined && (await authorityState(folder)).state === 'absent') {
+      const chain = validateAuthorityChain({ ...ca, key: authorityPublicKey(ca.key), now });
+      await confirmWarnings([
+        ...findPlanConflicts(await fitNewPlan(dir, plan, chain), dir, chain),
+        ...(await findLiveConflicts(plan, chain, signal)),
+      ]);
+    }
+    return [...(await importAuthority({ ...ca, folder, now })), ...(await adaptPlanFile(dir, plan))];
+  });
 
 /** Creates a root CA for certificates that belong to no cluster, unless DIR has one. @returns whether it did */
 export const ensureCa = (session: CaSession, plan: Plan): Promise<boolean> =>
@@ -45,23 +151,68 @@ export const ensureCa = (session: CaSession, plan: Plan): Promise<boolean> =>
     return true;
   });
 
-/** Creates a key and a CSR for an offline root to sign, unless they exist. */
-export const createCaCsr = (session: CaSession, plan: Plan): Promise<void> =>
-  changeCa(session, async (folder) => {
-    if ((await authorityState(folder)).state === 'waiting') return;
+/**
+ * Creates a key and a CSR for an offline root to sign, unless they exist. If DIR has a CA, they are for its successor.
+ * @returns the path of the CSR
+ */
+export const createCaCsr = (session: CaSession, plan: Plan): Promise<string> =>
+  changeCa(session, async (signingFolder) => {
+    const { dir, passphrases } = session;
+    const signing = await authorityState(signingFolder);
+    const present = signing.state === 'whole' ? signing : undefined;
+    const folder = present === undefined ? signingFolder : join(dir, requestedPkiFolder);
+    const { state } = await authorityState(folder);
+    if (state === 'waiting' || state === 'whole') return join(folder, authorityFiles.request);
     const { key, commonName, keyType, permitted } = authorityArtifact(plan);
-    const order = { folder, commonName, keyType, permitted };
-    if (key === undefined) await createAuthorityCsr({ ...order, passphrase: await session.passphrases.forNew() });
-    else await session.passphrases.open((pin) => createAuthorityCsr({ ...order, token: { uri: key, pin } }));
+    const name = present === undefined ? commonName : nextCaName(present.certificate.commonName || commonName);
+    const order = { folder, commonName: name, keyType, permitted };
+    requireOtherTokenKey(key, present?.keyUri);
+    if (key !== undefined) return passphrases.open((pin) => createAuthorityCsr({ ...order, token: { uri: key, pin } }));
+    const passphrase = await (present === undefined ? passphrases.forNew() : inheritedPassphrase(session));
+    return createAuthorityCsr({ ...order, passphrase });
   });
 
-/** Installs the certificate that the offline root signed. @returns notes about its limits */
-export const installCa = (session: CaSession, certificates: ForeignCa['certificates']): Promise<readonly string[]> =>
-  changeCa(session, (folder) =>
-    session.passphrases.open((passphrase) =>
-      installAuthority({ folder, certificates, passphrase, now: session.now() }),
-    ),
-  );
+/** @throws WizardError `rotation` if the plan names the token key of the present CA */
+export function requireOtherTokenKey(uri: string | undefined, present: string | undefined): void {
+  if (uri === undefined || uri !== present) return;
+  const hint = 'set pki.key in the plan to another object on the token, for the new key';
+  throw new WizardError('rotation', `the new CA needs another key than the present one, ${uri}`, { uri, hint });
+}
+
+interface InstalledCa {
+  readonly folder: string;
+  /** Whether it waits for a rotation. */
+  readonly isSuccessor: boolean;
+  readonly notes: readonly string[];
+}
+
+/** Installs a certificate that the offline root signed: the first one, a renewed one, or that of a requested successor. */
+export const installCa = (
+  session: CaSession,
+  certificates: SuppliedCa['certificates'],
+  { plan, confirmWarnings }: CaChecks,
+): Promise<InstalledCa> =>
+  changeCa(session, async (signingFolder) => {
+    const { dir, passphrases } = session;
+    const now = session.now();
+    const signing = await authorityState(signingFolder);
+    const isRenewal = signing.state === 'whole' && haveSameKey(signing.certificate, certificates[0]);
+    const isSuccessor = !isRenewal && (await pathExists(join(dir, requestedPkiFolder)));
+    const folder = isSuccessor ? join(dir, requestedPkiFolder) : signingFolder;
+    if (plan !== undefined && (isRenewal || isSuccessor || signing.state === 'waiting')) {
+      const key = isRenewal ? createPublicKey(certificates[0].pem) : await readRequestedKey(folder);
+      const chain = validateAuthorityChain({ certificates, key, now });
+      if (isSuccessor) await requireSuccessor(plan, dir, chain);
+      else await confirmWarnings(findPlanConflicts(await fitNewPlan(dir, plan, chain), dir, chain));
+    }
+    const notes = await passphrases.open((passphrase) => installAuthority({ folder, certificates, passphrase, now }));
+    return { folder, isSuccessor, notes: isSuccessor ? notes : [...notes, ...(await adaptPlanFile(dir, plan))] };
+  });
+
+async function readRequestedKey(folder: string): Promise<KeyObject> {
+  const path = join(folder, authorityFiles.request);
+  return parseCertificateRequest(Buffer.from(await readText(path)), path).publicKey;
+}
 
 /**
  * Changes the passphrase of every CA key in use: during a rotation, commands open all of them with one passphrase.
@@ -70,6 +221,7 @@ export const installCa = (session: CaSession, certificates: ForeignCa['certifica
 export const changeCaPassphrase = (session: CaSession, next: string | undefined): Promise<void> =>
   changeCa(session, async (folder) => {
     const [, ...others] = await listCaFolders(session.dir);
+    if (await pathExists(join(session.dir, requestedPkiFolder))) others.push(requestedPkiFolder);
     await session.passphrases.open(async (current) => {
       await (await openAuthority(folder, current)).close();
       // Change the signing CA last, so that an interrupted command can be repeated with the same passphrases.
@@ -79,8 +231,7 @@ export const changeCaPassphrase = (session: CaSession, next: string | undefined)
   });
 
 async function changeOther(folder: string, current: string | undefined, next: string | undefined): Promise<void> {
-  const found = await authorityState(folder);
-  if (found.state === 'whole' && found.keyUri !== undefined) return;
+  if (isTokenUri(await readText(join(folder, authorityFiles.key)))) return;
   await changePassphrase({ folder, current, next }).catch((error: unknown) => {
     if (!(error instanceof PkiError) || !error.code.startsWith('passphrase-')) throw error;
     return changePassphrase({ folder, current: next, next });

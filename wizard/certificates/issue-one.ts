@@ -24,6 +24,8 @@ export interface AdHocIssueRequest {
   readonly organization?: string;
   /** The names from the plan and from --san. */
   readonly names: readonly string[];
+  /** Those of `names` that are omitted if the CA forbids them. */
+  readonly optionalNames?: readonly string[];
   readonly days: number;
   readonly keyType: KeyType;
   /** NAME as given, for the files. Also the common name, if the profile has one. */

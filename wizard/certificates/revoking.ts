@@ -143,10 +143,12 @@ async function renewLists(job: ListJob, opened: readonly Opened[], always: boole
   return listed[0];
 }
 
+const clientAuthOid = '1.3.6.1.5.5.7.3.2';
+
 /** Whether it is the portal's CA, which is below the one of DIR. */
 function isForClients(ledgers: readonly Ledger[], serial: string): boolean {
   const pem = findCertificatePem(ledgers, serial);
-  return pem !== undefined && (new X509Certificate(pem).keyUsage ?? []).length > 0;
+  return pem !== undefined && new X509Certificate(pem).keyUsage?.join() === clientAuthOid;
 }
 
 /** The valid certificates that another CA of a rotation has issued for the same key. They give the same access. */

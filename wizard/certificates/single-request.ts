@@ -8,7 +8,7 @@ import {
   peerName,
   resolveProfile,
 } from '#pki';
-import { memberAltNames } from '../artifacts/members.js';
+import { implicitAltNames, memberAltNames } from '../artifacts/members.js';
 import type { Finding } from '../finding.js';
 import { hasCluster, type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
@@ -91,8 +91,8 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
   const { names = [], days, organization } = asked;
   const member = holder === 'member' ? plan.members.find((each) => each.name === name) : undefined;
   const user = holder === 'user' ? usersOf(plan).find((each) => each.name === name) : undefined;
-  const own =
-    member !== undefined && (choice === 'server' || choice === 'peer') ? memberAltNames(plan, member, choice) : [];
+  const isPlanned = member !== undefined && (choice === 'server' || choice === 'peer');
+  const own = isPlanned ? memberAltNames(plan, member, choice) : [];
   const keyType = keyTypes.find((type) => type === asked.keyType);
   // In `cert issue server lb --san lb.example.org`, a CA with name constraints could not sign the name lb.
   const isLabel =
@@ -101,6 +101,7 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
     profile: choice,
     commonName: holder === 'none' ? '' : name.slice(0, commonNameLengthMax),
     names: [...own, ...(holder !== 'user' && !isLabel ? [name] : []), ...names],
+    ...(isPlanned && { optionalNames: implicitAltNames(plan, member, choice).filter((each) => !names.includes(each)) }),
     days: days === undefined ? daysOf(choice, plan) : Number(days),
     keyType: keyType ?? found.keyType ?? member?.keyType ?? user?.keyType ?? plan.pki.keyType,
     fileName: holder === 'user' ? name : toSafeFileName(name),

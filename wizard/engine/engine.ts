@@ -51,13 +51,13 @@ export interface Engine {
   readonly readsInitialAccess: boolean;
   /** Whether members remember the requests that they have rejected. */
   readonly recordsDenials: boolean;
-  /** Further names in peer certificates. */
-  readonly peerNames: readonly string[];
+  /** Whether it recognizes members by a reserved name in their peer certificates. */
+  readonly needsPeerName: boolean;
   /** What to do for a host that lacks the engine; undefined if Quorate always has a release for it. */
   readonly installHint: string | undefined;
 
   /** @param certificates the folder with the member's files, as the member sees it */
-  settings(certificates: string): Variables;
+  settings(certificates: string, peerDomain: string | undefined): Variables;
   /** @param repository the name of images that Quorate builds */
   defaultImage(repository: string): string;
   /** Runs a member on this machine. @throws WizardError `engine-missing` */

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { peerName } from '#pki';
+import { peerNameIn } from '#pki';
 import { WizardError } from '../errors.js';
 import { usageError } from '../usage.js';
 import type { Engine } from './engine.js';
@@ -30,11 +30,11 @@ export const etcdEngine: Engine = {
   verifiesCrls: false,
   readsInitialAccess: false,
   recordsDenials: false,
-  peerNames: [peerName],
+  needsPeerName: true,
   installHint,
 
   // Without this, etcd accepts any certificate of the CA as a peer. The included store checks the profile instead.
-  settings: () => ({ ETCD_PEER_CERT_ALLOWED_HOSTNAME: peerName }),
+  settings: (_certificates, peerDomain) => ({ ETCD_PEER_CERT_ALLOWED_HOSTNAME: peerNameIn(peerDomain) }),
   defaultImage: () => `registry.k8s.io/etcd:${defaultEtcdVersion}-0`,
   async executable() {
     const file = await findEtcdTool('etcd');

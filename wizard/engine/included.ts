@@ -28,7 +28,7 @@ export const includedEngine: Engine = {
   verifiesCrls: true,
   readsInitialAccess: true,
   recordsDenials: true,
-  peerNames: [],
+  needsPeerName: false,
   installHint: undefined,
 
   settings: (certificates) => ({ ETCD_INITIAL_ACCESS_FILE: join(certificates, memberFiles.access) }),

@@ -70,6 +70,13 @@ export function withPortalMember(text: string, name: string): string {
   return firstRight([() => withField(text, path, name)], wanted, "can't move the portal in the plan");
 }
 
+/** @throws WizardError `answer-refused` */
+export function withPeerDomain(text: string, domain: string): string {
+  const path = ['pki', 'peerDomain'];
+  const wanted = changed(readYamlValue(text), path, () => domain);
+  return firstRight([() => withField(text, path, domain)], wanted, `can't set pki.peerDomain to ${domain} in the plan`);
+}
+
 /** Returns the text unchanged if there is no such entry. @throws WizardError `answer-refused` */
 export const withoutUser = (text: string, name: string): string => withoutItem(text, ['access', 'users'], name);
 export const withoutRole = (text: string, name: string): string => withoutItem(text, ['access', 'roles'], name);

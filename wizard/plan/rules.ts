@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { invisibleCharacters, parseSubtree, tokenUriProblems } from '#pki';
+import { invisibleCharacters, parseSubtree, peerNameIn, tokenUriProblems } from '#pki';
 import type { Finding } from '../finding.js';
 import { quoteValue } from '../shown.js';
 import { isUnspecified, isUnusableAddress } from './address.js';
@@ -141,6 +141,11 @@ export const nameConstraintRule: ValidationRule<string> = (value) =>
         hint: 'examples: example.org, 10.0.0.0/8, 10.0.0.1, fd00::/8',
       }
     : undefined;
+
+export const peerDomainRule: ValidationRule<string> = (value) =>
+  parseSubtree(peerNameIn(value))?.value === peerNameIn(value)
+    ? undefined
+    : { what: `${quoteValue(value)} is not a domain in lower case`, hint: 'example: corp.example' };
 
 /** The PKCS#11 URI of a key. */
 export const pkcs11UriRule: ValidationRule<string> = (value) => {

@@ -21,6 +21,7 @@ import {
   memberNameRule,
   nameConstraintRule,
   organizationRule,
+  peerDomainRule,
   pkcs11UriRule,
   portRule,
   positiveIntegerRule,
@@ -193,6 +194,8 @@ export const pkiSchema = z.strictObject({
    * it can't be changed later.
    */
   nameConstraints: z.union([z.boolean(), z.array(stringWithRule(nameConstraintRule))]).exactOptional(),
+  /** For etcd under a CA with name constraints: a permitted domain, appended to the name that identifies peers. */
+  peerDomain: stringWithRule(peerDomainRule).exactOptional(),
   profiles: z.array(profileSchema).default([]),
 });
 

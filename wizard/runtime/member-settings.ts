@@ -65,7 +65,7 @@ export function memberSettings(
     ETCD_PEER_TRUSTED_CA_FILE: file('ca'),
     ETCD_PEER_CLIENT_CERT_AUTH: 'true',
     ETCD_PEER_CRL_FILE: join(revocations, crlFileName),
-    ...engineFor(plan).settings(certificates),
+    ...engineFor(plan).settings(certificates, plan.pki.peerDomain),
     ...Object.fromEntries(own),
   };
 }

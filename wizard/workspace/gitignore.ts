@@ -16,6 +16,7 @@ export const generatedPaths: readonly string[] = [
   layout.oldPkiFolder,
   layout.interimPkiFolder,
   layout.droppedPkiFolder,
+  layout.requestedPkiFolder,
   layout.membersFolder,
   layout.kitsFolder,
   layout.kubeadmFolder,

@@ -13,6 +13,8 @@ export const oldPkiFolder = 'pki-old';
 /** The new CA of a rotation that was restarted with `--new-keys`. It is dropped together with the old one. */
 export const interimPkiFolder = 'pki-interim';
 export const droppedPkiFolder = 'pki-dropped';
+/** The next CA from `cert ca-request`, until a rotation begins with it. Members do not know it yet. */
+export const requestedPkiFolder = 'pki-request';
 /** Where a CA is moved once it is no longer trusted. */
 export const retiredPkiFolder = (serial: string): string => join('retired', `pki-${serial.slice(0, 16)}`);
 

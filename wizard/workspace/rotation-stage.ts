@@ -76,7 +76,7 @@ export const secondTrustedCaDir = async (dir: string): Promise<string | undefine
 /** The trusted root certificates in PEM, the signing CA's first. @throws PkiError `authority-absent`, `authority-broken` */
 export async function readTrustBundle(dir: string): Promise<string> {
   const folders = await trustedCaFolders(dir);
-  return (await Promise.all(folders.map((folder) => readRootPem(join(dir, folder))))).join('');
+  return [...new Set(await Promise.all(folders.map((folder) => readRootPem(join(dir, folder)))))].join('');
 }
 
 /** The path of a file with all trusted CAs. During a rotation, and in an adopted DIR without its CA, only client files have one. */

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
@@ -8,6 +9,7 @@ import { connect as connectTls } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import { parseAddress } from '../../../cluster/address.js';
 import { Listener } from '../../../cluster/listener/listener.js';
+import { replacedCaSerial, toCertificateId } from '../../../cluster/tls/certificate-id.js';
 import type { CertificateRules } from '../../../cluster/tls/certificate-rules.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
@@ -274,3 +276,36 @@ test('a connection is closed when its certificate expires, others stay open', as
   t.true(logger.warnings().includes('closed a connection: its certificate has expired'));
   long.destroy();
 });
+
+test.serial(
+  'a replaced CA is rejected, also behind another certificate with its name, while its successor is accepted',
+  async (t) => {
+    const { folder, authority, url, revocations, crl } = await open(t);
+    const at = (name: string): string => join(folder, name);
+    const clientOf = (name: string): TlsFiles => {
+      const ca = { cert: at(`${name}.crt`), key: at(`${name}.key`) };
+      issueAuthority(folder, authority, ca);
+      const files = issue(folder, ca, { name: `of-${name}` });
+      writeFileSync(files.cert, readFileSync(ca.cert), { flag: 'a' });
+      return { ...files, ca: authority.cert };
+    };
+    const [old, next] = [clientOf('old'), clientOf('next')];
+    // OpenSSL skips an expired certificate, and Node reports it.
+    writeFileSync(at('expired.ext'), 'basicConstraints=CA:TRUE\nsubjectKeyIdentifier=none\n');
+    const signer = ['-CA', authority.cert, '-CAkey', authority.key, '-extfile', at('expired.ext'), '-days', '0'];
+    const expired = new X509Certificate(
+      execFileSync('openssl', ['x509', '-req', '-in', at('between.csr'), ...signer], { stdio: 'pipe' }),
+    );
+    await eventually('the expiry', () => Date.now() > Date.parse(expired.validTo) + 1000);
+    const oldCa = new X509Certificate(readFileSync(at('old.crt')));
+    const mixed = { ...old, cert: at('mixed.crt') };
+    writeFileSync(mixed.cert, [new X509Certificate(readFileSync(old.cert)), expired, oldCa].join(''));
+    t.is(await answerTo(url, mixed), '2');
+    const session = connect(url, old);
+    t.is(await ask(session), '2');
+    revocations.revokeSerial(replacedCaSerial(toCertificateId(oldCa)));
+    revocations.write(crl);
+    await eventually('the end', () => session.destroyed);
+    t.deepEqual(await Promise.all([old, mixed, next].map((files) => answerTo(url, files))), ['', '', '2']);
+  },
+);

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Authority } from './certificates.js';
 
@@ -30,6 +30,10 @@ export class Revocations {
   /** Puts a certificate on the list. */
   revoke(certificate: string): void {
     this.#openssl('', '-revoke', certificate);
+  }
+
+  revokeSerial(serial: string): void {
+    appendFileSync(join(this.#folder, 'index.txt'), `R\t491231000000Z\t200101000000Z\t${serial}\tunknown\t/CN=none\n`);
   }
 
   /** Writes the list whole, by a rename. */

@@ -1,3 +1,4 @@
+import { CompanyPki } from '../../company-pki.js';
 import { usersWhere, withUser } from '../model.js';
 import { Violation } from '../violation.js';
 import { combine, type Operation, when } from './operation.js';
@@ -61,20 +62,31 @@ export const certificateOperations = {
     },
   },
 
+  /** With `company`, to an intermediate CA from openssl. Those of one sequence have the same root and name. */
   rotate: {
     weight: 3,
     duringOutage: 'may-wait',
-    choices: (model) => when(model.rotation === 'none', model.version === 'released' ? [[]] : [[], [], ['new-keys']]),
-    next: (model, [keys]) => ({
+    choices: (model) =>
+      when(
+        model.rotation === 'none',
+        model.version === 'released' ? [[]] : [[], ['company'], ['new-keys'], ['company', 'new-keys']],
+      ),
+    next: (model, args) => ({
       ...model,
-      rotation: keys === undefined ? 'begun' : 'begun-with-new-keys',
+      rotation: args.includes('new-keys') ? 'begun-with-new-keys' : 'begun',
       hasFirstCa: false,
       copy: 'old',
     }),
-    async run(world, [keys]) {
+    async run(world, args) {
+      const supplied = args.includes('company')
+        ? new CompanyPki(`${world.operator.dir}-company`).issue('next', { constraints: '' })
+        : [];
       world.keysBeforeRotation = await world.operator.privateKeys();
       world.clients.noteRotation();
-      await world.operator.complete(['cert', 'rotate-ca', ...(keys === undefined ? [] : ['--new-keys']), '--yes'], 2);
+      await world.operator.complete(
+        ['cert', 'rotate-ca', ...supplied, ...(args.includes('new-keys') ? ['--new-keys'] : []), '--yes'],
+        2,
+      );
     },
   },
 

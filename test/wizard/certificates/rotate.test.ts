@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } fro
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import test from 'ava';
-import { nextCaName } from '../../../wizard/operations/rotation/new-authority.js';
+import { nextCaName } from '../../../wizard/certificates/ca.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../run/cluster.js';
 

@@ -67,7 +67,14 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const workspace = openWorkspace({ ...session, say: nothing, progress: nothing, confirm: agree }, plan);
   const operations: readonly Promise<unknown>[] = [
     addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, { applyPlan: nothing }),
-    runCaRotation({ ...workspace, newKeys: false, confirmFinish: nothing, syncPortal: nothing, finish: false }),
+    runCaRotation({
+      ...workspace,
+      newKeys: false,
+      confirmWarnings: async () => {},
+      confirmFinish: nothing,
+      syncPortal: nothing,
+      finish: false,
+    }),
     createCaCsr(workspace, plan),
     deploy(workspace, { members: [] }),
     removeFromHosts(workspace, [], { agree: nothing, agreeToLoseData: agree }),

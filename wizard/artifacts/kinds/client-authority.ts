@@ -1,7 +1,12 @@
 import { join } from 'node:path';
 import {
   type ExistingKeyPair,
+  intermediatesOf,
+  isSignedBy,
   type KeyType,
+  peerNameIn,
+  pemOf,
+  permitsName,
   readExistingKeyPair,
   readKeyIfPresent,
   renewalTime,
@@ -9,6 +14,7 @@ import {
 } from '#pki';
 import { type ArtifactKind, createChange } from '../artifact.js';
 import { needsNewKey, openIssuer } from '../issuer.js';
+import { revokeServerKey } from '../leaked-key.js';
 import { type KeyPairArtifact, keyPairKindBase } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */
@@ -20,6 +26,7 @@ export interface ClientAuthorityArtifact {
   readonly commonName: string;
   readonly keyType: KeyType;
   readonly days: number;
+  readonly peerDomain?: string | undefined;
   /** A key on the same machine, which has leaked too if the CA is revoked. */
   readonly neighbour?: KeyPairArtifact | undefined;
 }
@@ -28,25 +35,34 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
   ...keyPairKindBase,
   called: 'CA',
   title: ({ commonName }) => `key and certificate of ${commonName}`,
-  compare: (_artifact, { key, certificate }, { authority, revokedSerials, now }) => {
+  compare: ({ peerDomain }, { key, certificate, between }, { authority, revokedSerials, now }) => {
     if (certificate === undefined) return createChange;
     if (key !== 'matches') return { action: 'replace', because: 'its key is missing or does not match' };
     if (authority.state !== 'whole') return { action: 'replace', because: 'the CA is new' };
     const { commonName } = authority.certificate;
-    if (certificate.issuer !== commonName) return { action: 'replace', because: `it is not signed by ${commonName}` };
+    if (!isSignedBy(certificate, authority.certificate))
+      return { action: 'replace', because: `it is not signed by ${commonName}` };
     if (revokedSerials.has(certificate.serial)) return { action: 'replace', because: 'it is revoked' };
+    if (between !== undefined && between !== pemOf(intermediatesOf(authority)))
+      return { action: 'replace', because: `the certificate of ${commonName} has changed` };
+    if (peerDomain !== undefined && permitsName([certificate], peerNameIn(peerDomain)))
+      return { action: 'replace', because: 'pki.peerDomain has changed' };
     if (now < renewalTime(certificate)) return undefined;
     return { action: 'renew', because: `expires ${certificate.notAfter.toISOString()}` };
   },
   // A revoked CA gets a new key, so that the holder of the old key can no longer sign.
-  make: async (run, { path, keyPath, commonName, keyType, days, neighbour }) => {
+  make: async (run, { path, keyPath, commonName, keyType, days, peerDomain, neighbour }) => {
     const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
     const authority = await run.authority();
     const { certificate } = await readExistingKeyPair(paths);
     const isRevoked = authority.ledger.revocationOf(certificate?.serial ?? '') !== undefined;
     // First, because an interrupted run repeats this only while the revoked CA is in place.
-    const replacesNeighbour = isRevoked && neighbour !== undefined;
-    if (replacesNeighbour) {
+    const notes: string[] = [];
+    if (isRevoked && neighbour !== undefined) {
+      const outcome = (await revokeServerKey(run, neighbour.path)) ? 'is revoked' : 'is missing, and was not revoked';
+      notes.push(
+        `${neighbour.title}: it has a new key too, so earlier links do not work; the old certificate ${outcome}`,
+      );
       const renewed = await (await openIssuer(run, neighbour)).issue({ ...neighbour.request, keyType, now: run.now() });
       await replaceKeyPair(
         { certificate: join(run.dir, neighbour.path), key: join(run.dir, neighbour.keyPath) },
@@ -55,8 +71,8 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
     }
     const keyPem =
       isRevoked || (await needsNewKey(run, path, authority)) ? undefined : await readKeyIfPresent(paths.key);
-    const issued = await authority.delegate({ commonName, keyType, days, keyPem, now: run.now() });
+    const issued = await authority.delegate({ commonName, keyType, days, peerDomain, keyPem, now: run.now() });
     await replaceKeyPair(paths, issued);
-    return replacesNeighbour ? [`${neighbour.title}: it has a new key too, so earlier links do not work`] : [];
+    return notes;
   },
 };

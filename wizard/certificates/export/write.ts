@@ -2,7 +2,13 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { writeOutputFiles } from '#pki';
 import { WizardError } from '../../errors.js';
-import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
+import {
+  interimPkiFolder,
+  nextPkiFolder,
+  oldPkiFolder,
+  pkiFolder,
+  requestedPkiFolder,
+} from '../../workspace/layout.js';
 import type { ExportedFile } from './formats.js';
 
 interface WriteOptions {
@@ -20,6 +26,7 @@ const protectedFolders: readonly string[] = [
   nextPkiFolder,
   oldPkiFolder,
   interimPkiFolder,
+  requestedPkiFolder,
   'members',
   'users',
   'issued',

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { pathExists, readTextIfPresent } from '#pki';
+import { pathExists, readCertificate, readTextIfPresent } from '#pki';
 import { parseJson } from '../../input.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { EngineName } from '../../plan/plan.js';
@@ -35,6 +35,7 @@ export async function readInstallation(folder: string): Promise<HostInstallation
   if (member === undefined || dataFolder === undefined || cluster === undefined || !URL.canParse(listener))
     return undefined;
   const [host, port] = [hostOfUrl(new URL(listener)), httpsPortOf(new URL(listener))];
+  const local = isUnspecified(host) ? '127.0.0.1' : host;
   const peers = (settings.ETCD_INITIAL_CLUSTER ?? '').split(',').map((entry) => entry.split('='));
   const [certificate, key] = [join(folder, upkeepFiles.certificate), join(folder, upkeepFiles.key)];
   return {
@@ -43,7 +44,9 @@ export async function readInstallation(folder: string): Promise<HostInstallation
     member,
     engine: settings.ETCD_INITIAL_ACCESS_FILE === undefined ? 'etcd' : 'included',
     dataFolder,
-    endpoint: httpsUrl(isUnspecified(host) ? '127.0.0.1' : host, port),
+    endpoint: (await isCertifiedFor(folder, local))
+      ? httpsUrl(local, port)
+      : (settings.ETCD_ADVERTISE_CLIENT_URLS ?? listener),
     likelyEndpoints: peers.flatMap(([name, url = '']) =>
       name === member || !URL.canParse(url) ? [] : [httpsUrl(hostOfUrl(new URL(url)), port)],
     ),
@@ -51,6 +54,13 @@ export async function readInstallation(folder: string): Promise<HostInstallation
     upkeep: parseJson(hostUpkeepSchema, (await readTextIfPresent(join(folder, upkeepFiles.settings))) ?? ''),
   };
 }
+
+/** A CA with name constraints may forbid loopback addresses. An unreadable certificate is reported elsewhere. */
+const isCertifiedFor = (folder: string, host: string): Promise<boolean> =>
+  readCertificate(join(folder, memberFiles.serverCertificate)).then(
+    ({ names }) => names.some(({ value }) => value === host),
+    () => true,
+  );
 
 /** By name: `server`, `peer`, and `admin` if there is one. */
 export const certificatePaths = ({ folder, client }: HostInstallation): Readonly<Record<string, string>> => ({

@@ -1,8 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { certificatesOf, peerName, permitsName } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { readSigningCa } from '../../certificates/ca.js';
+import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
-import { deliverChanges } from '../../rollout/deliver.js';
+import { deliverChanges, restartMembers } from '../../rollout/deliver.js';
 import type { Workspace } from '../../workspace/workspace.js';
 
 /** Members reload changed files within a second, or later if the machine is busy. */
@@ -40,4 +43,27 @@ export async function waitForReload(
     progress(`waiting for ${names}`);
     await delay(pollMs, undefined, { signal });
   }
+}
+
+/** etcd checks revocations only for new connections, and is not restarted for a CA under the same root. */
+export async function closeOldConnections(workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime, say } = workspace;
+  if (engineFor(plan).closesRevokedConnections) return;
+  if ((await runtime.driver.isManaged(dir)) && (await restartMembers(workspace))) return;
+  say('warning: restart the members one at a time: etcd keeps connections that were opened with the old CA');
+}
+
+/**
+ * Members that do not run with `pki.peerDomain` yet would reject the peer certificates of a CA that forbids the default name.
+ * @throws WizardError `rotation`
+ */
+export async function requirePeerDomainRolledOut(workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime, say } = workspace;
+  if (!engineFor(plan).needsPeerName || permitsName(certificatesOf(await readSigningCa(dir)), peerName)) return;
+  const rollout = await deliverChanges(workspace, ['certificates']);
+  const what = 'the new CA needs all members to run with pki.peerDomain';
+  if (rollout === undefined) return say(`warning: ${what}`);
+  if (!rollout.deferred.some(({ step }) => step.scope === 'settings')) return;
+  const hint = `${runtime.texts.start} --dir ${quoteShellIfNeeded(dir)}, then run the same command again`;
+  throw new WizardError('rotation', `${what}, but some have pending settings`, { hint });
 }

@@ -1,73 +1,133 @@
+import { createPublicKey } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityState, createAuthority, openAuthority } from '#pki';
+import {
+  type AuthorityChain,
+  authorityNotes,
+  authorityPublicKey,
+  authorityState,
+  createAuthority,
+  importAuthority,
+  rootOf,
+  validateAuthorityChain,
+} from '#pki';
 import { authorityArtifact } from '../../artifacts/desired.js';
+import type { AuthorityArtifact } from '../../artifacts/kinds/authority.js';
+import {
+  type ConfirmWarnings,
+  inheritedPassphrase,
+  nextCaName,
+  readSigningCa,
+  requireOtherTokenKey,
+  type SuppliedCa,
+} from '../../certificates/ca.js';
+import { leavingRootWarnings, requireSuccessor } from '../../certificates/ca-checks.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
-import { commonNameLengthMax } from '../../plan/rules.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
-import { nextPkiFolder, pkiFolder } from '../../workspace/layout.js';
+import { nextPkiFolder, requestedPkiFolder } from '../../workspace/layout.js';
+import { moveWithinDir } from '../../workspace/rotation-stage.js';
 
-interface NewAuthorityOptions {
+export interface NewAuthorityOptions {
   readonly plan: Plan;
   readonly dir: string;
   readonly now: () => Date;
   readonly passphrases: PassphraseSource;
+  /** The new CA. Without it, the one from `cert ca-request` is used, or one is created. */
+  readonly supplied?: SuppliedCa | undefined;
+  /** Replace every key and password in DIR. Applies until the rotation is finished. */
+  readonly newKeys: boolean;
+  /** Called before the cluster leaves a root that Quorate did not create. */
+  readonly confirmWarnings: ConfirmWarnings;
 }
 
-/** The signing CA, and what the plan wants of its successor. @throws WizardError `rotation` if quorate cannot create one · PkiError */
-export async function requireRotatableCa({ plan, dir }: Pick<NewAuthorityOptions, 'plan' | 'dir'>) {
-  const existing = await authorityState(join(dir, pkiFolder));
-  if (existing.state === 'absent') {
-    throw new WizardError('rotation', `${dir} has no CA`, { dir, hint: 'quorate apply creates one' });
-  }
-  if (existing.state !== 'whole') throw existing.error;
+/** Puts the new CA in place. @returns lines for the user */
+type InstallNextCa = () => Promise<readonly string[]>;
+
+/** Chooses and checks the new CA, without changing anything. @throws WizardError `rotation`, `cancelled` · PkiError */
+export async function prepareNextCa(options: NewAuthorityOptions): Promise<InstallNextCa> {
+  const { plan, dir, supplied, confirmWarnings } = options;
+  const existing = await readSigningCa(dir);
+  if (supplied !== undefined) return prepareSupplied(options, supplied);
+  const requested = await authorityState(join(dir, requestedPkiFolder));
+  if (requested.state === 'whole') return prepareRequested(options, requested);
+  if (requested.state !== 'absent') throw requested.error;
   const { root, ...wanted } = authorityArtifact(plan);
   if (root === 'elsewhere') throw offlineRoot();
-  if (wanted.key !== undefined && wanted.key === existing.keyUri) throw sameKey(wanted.key);
-  return { existing, wanted, root };
+  requireOtherTokenKey(wanted.key, existing.keyUri);
+  await confirmWarnings(await leavingRootWarnings(dir, existing, undefined));
+  return async () => [`created the new CA ${await createNextAuthority(options, wanted, root)}`];
+}
+
+async function prepareSupplied(
+  options: NewAuthorityOptions,
+  { certificates, key }: SuppliedCa,
+): Promise<InstallNextCa> {
+  const { plan, dir, now, confirmWarnings } = options;
+  const chain = validateAuthorityChain({ certificates, key: authorityPublicKey(key), now: now() });
+  await requireSuccessor(plan, dir, chain);
+  await confirmWarnings(await leavingRootWarnings(dir, await readSigningCa(dir), chain));
+  const passphrase = await inheritedPassphrase(options);
+  return async () => {
+    await importAuthority({ folder: join(dir, nextPkiFolder), certificates, key, passphrase, now: now() });
+    const stored = await authorityState(join(dir, nextPkiFolder));
+    const isPlain = stored.state === 'whole' && !stored.keyIsEncrypted;
+    return [
+      ...describeCa(chain),
+      ...(isPlain ? ['note: its key is not encrypted in DIR; quorate cert passphrase encrypts it'] : []),
+    ];
+  };
+}
+
+async function prepareRequested(options: NewAuthorityOptions, chain: AuthorityChain): Promise<InstallNextCa> {
+  const { plan, dir, now, newKeys, confirmWarnings } = options;
+  // It may have expired since it was installed.
+  const { certificate, issuers } = chain;
+  validateAuthorityChain({
+    certificates: [certificate, ...issuers],
+    key: createPublicKey(certificate.pem),
+    now: now(),
+  });
+  await requireSuccessor(plan, dir, chain);
+  const leak = `the key in ${requestedPkiFolder} is only safe if quorate cert ca-request ran after the leak`;
+  await confirmWarnings([
+    ...(await leavingRootWarnings(dir, await readSigningCa(dir), chain)),
+    ...(newKeys ? [leak] : []),
+  ]);
+  return async () => {
+    await moveWithinDir(dir, requestedPkiFolder, nextPkiFolder);
+    return describeCa(chain);
+  };
+}
+
+const describeCa = (chain: AuthorityChain): readonly string[] => [
+  `the new CA is ${chain.certificate.commonName}, with the root ${rootOf(chain).commonName}`,
+  ...authorityNotes(chain).map((note) => `note: ${note}`),
+];
+
+/** Whether a folder of DIR has exactly this CA, as when a command is repeated. */
+export async function hasCa(dir: string, folder: string, { certificates }: SuppliedCa): Promise<boolean> {
+  const found = await authorityState(join(dir, folder));
+  return found.state === 'whole' && found.certificate.fingerprint === certificates[0].fingerprint;
 }
 
 /** Creates the new CA, with the passphrase of the present one. @returns its name */
-export async function createNextAuthority(options: NewAuthorityOptions): Promise<string> {
+async function createNextAuthority(
+  options: NewAuthorityOptions,
+  wanted: AuthorityArtifact,
+  wantedRoot: Exclude<AuthorityArtifact['root'], 'elsewhere'>,
+): Promise<string> {
   const { dir, now, passphrases } = options;
-  const { existing, wanted, root: wantedRoot } = await requireRotatableCa(options);
+  const existing = await readSigningCa(dir);
   const [above] = existing.issuers;
   const commonName = nextCaName(existing.certificate.commonName);
   const root = wantedRoot && { ...wantedRoot, commonName: nextCaName(above?.commonName ?? wantedRoot.commonName) };
   const { keyType, days, permitted, key } = wanted;
   const next = { folder: join(dir, nextPkiFolder), commonName, keyType, days, root, permitted, now: now() };
-  // The PIN of a token can't be reused as the passphrase of a file.
-  const passphrase = () =>
-    existing.keyUri === undefined ? passphraseOf(join(dir, pkiFolder), passphrases) : passphrases.forNew();
   const created = await (key === undefined
-    ? createAuthority({ ...next, passphrase: await passphrase() })
+    ? createAuthority({ ...next, passphrase: await inheritedPassphrase(options) })
     : passphrases.open((pin) => createAuthority({ ...next, token: { uri: key, pin } })));
   await created.close();
   return commonName;
-}
-
-/** The passphrase of the present CA key. */
-const passphraseOf = (folder: string, passphrases: PassphraseSource): Promise<string | undefined> =>
-  passphrases.open(async (passphrase) => {
-    await (await openAuthority(folder, passphrase)).close();
-    return passphrase;
-  });
-
-/** `demo CA` -> `demo CA 2` -> `demo CA 3` */
-export function nextCaName(name: string): string {
-  const [, stem = name, number = '1'] = /^(.*) (\d{1,6})$/.exec(name) ?? [];
-  const end = ` ${Number(number) + 1}`;
-  return (
-    [...stem]
-      .slice(0, commonNameLengthMax - end.length)
-      .join('')
-      .trimEnd() + end
-  );
-}
-
-function sameKey(uri: string): WizardError {
-  const hint = 'set pki.key in the plan to another object on the token, for the new key';
-  return new WizardError('rotation', `the new CA needs another key than the present one, ${uri}`, { uri, hint });
 }
 
 function offlineRoot(): WizardError {

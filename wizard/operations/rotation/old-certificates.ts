@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { authorityFiles, dayMs, haveSameKey, isSignedBy, type Ledger, type LedgerEntry, readCertificate } from '#pki';
+import { portalFallbackName } from '../../artifacts/portal.js';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { outgoingCaFolders, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
@@ -49,7 +50,7 @@ const isAuthority = ({ profile }: LedgerEntry): boolean => profile === 'root' ||
 
 const isServer = ({ members, portal }: Plan, { profile, subject }: LedgerEntry): boolean =>
   (profile === 'server' || profile === 'peer') &&
-  (subject === portal?.host || members.some(({ name }) => name === subject));
+  (subject === portal?.host || subject === portalFallbackName || members.some(({ name }) => name === subject));
 
 const isShortLived = ({ notBefore, notAfter }: LedgerEntry): boolean =>
   Date.parse(notAfter) - Date.parse(notBefore) < shortLivedMs;

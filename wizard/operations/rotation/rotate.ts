@@ -30,16 +30,15 @@ import {
   writeCaMarker,
 } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { waitForReload } from './members.js';
-import { createNextAuthority, requireRotatableCa } from './new-authority.js';
+import { closeOldConnections, requirePeerDomainRolledOut, waitForReload } from './members.js';
+import { hasCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';
 import { reissueAdHocCertificates, replacePasswordFiles, setPasswords } from './new-keys.js';
 import { acceptsClientCertificate, issueProbeCertificate, servesCertificatesFromCa } from './probe.js';
+import { revokeReplacedCas } from './replaced-cas.js';
 
-interface RotateOptions extends Workspace {
+interface RotateOptions extends Workspace, Pick<NewAuthorityOptions, 'supplied' | 'newKeys' | 'confirmWarnings'> {
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
   readonly finish: boolean;
-  /** Replace every key and password in DIR. Applies until the rotation is finished. */
-  readonly newKeys: boolean;
   /** Called before the first change that locks out clients with old kits. Reject to abort. */
   readonly confirmFinish: () => Promise<void>;
   /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
@@ -58,18 +57,26 @@ export const runCaRotation = (options: RotateOptions): Promise<boolean> =>
   withLock(options.dir, options, () => takeStages(options));
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
-  const { dir, finish, say } = options;
+  const { dir, finish, supplied, say } = options;
   options.runtime.driver.requireOwnMembers('replace their CA');
   await requireCa(options.plan, dir);
   await finishCaSwap(dir);
   await resumeRestart(options);
   const found = await readRotationStage(dir);
-  if (found === 'none' && finish && !(await rotationReplacesKeys(dir))) {
+  if (found === 'none' && finish && supplied === undefined && !(await rotationReplacesKeys(dir))) {
     say('the CA is not being replaced; quorate cert rotate-ca starts that');
     return true;
   }
-  if (options.newKeys && !(await rotationReplacesKeys(dir))) await recordLeak(options);
-  const hasLeaked = await hasCaMarker(dir, pkiFolder, 'leaked');
+  const isNewLeak = options.newKeys && !(await rotationReplacesKeys(dir));
+  const hasLeaked = isNewLeak || (await hasCaMarker(dir, pkiFolder, 'leaked'));
+  if (found === 'none' && !hasLeaked && supplied !== undefined && (await hasCa(dir, pkiFolder, supplied))) {
+    say(`${supplied.certificates[0].commonName} is already the CA`);
+    return true;
+  }
+  const needsCa = found === 'both-trusted' ? isNewLeak : found === 'none' || hasLeaked;
+  if (!needsCa) await refuseOtherCa(options, found === 'both-trusted' ? nextPkiFolder : pkiFolder);
+  const installNextCa = needsCa ? await prepareNextCa(options) : undefined;
+  if (isNewLeak) await recordLeak(options);
   if (found === 'old-dropped') {
     await dropOld(options);
     if (!hasLeaked) return true;
@@ -79,7 +86,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   const stage = await readRotationStage(dir);
   const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
   if (!kitsExist) {
-    if (stage !== 'both-trusted') say(`created the new CA ${await createNextAuthority(options)}`);
+    for (const line of (await installNextCa?.()) ?? []) say(line);
     await activateNext(options);
   }
   const isOldValid = (await validOf(options, await outgoingCaFolders(dir))).length > 0;
@@ -93,10 +100,16 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   return true;
 }
 
+/** @param folder of the new CA of the rotation in progress */
+async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): Promise<void> {
+  if (supplied === undefined || (await hasCa(dir, folder, supplied))) return;
+  const hint = 'complete it first: quorate cert rotate-ca --finish';
+  throw new WizardError('rotation', 'a rotation to another CA is in progress; nothing was changed', { hint });
+}
+
 /** Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as well. */
 async function recordLeak(options: RotateOptions): Promise<void> {
   const { dir } = options;
-  await requireRotatableCa(options);
   if ((await readRotationStage(dir)) === 'both-trusted') await retire(dir, nextPkiFolder);
   await writeCaMarker(dir, pkiFolder, 'leaked');
 }
@@ -160,6 +173,7 @@ async function switchMembers(options: RotateOptions): Promise<void> {
   const { plan, dir, now, signal, say } = options;
   const isRunning = !(await isStopped(plan, dir));
   if (isRunning) await refuseRevokedMembers(options);
+  if (isRunning) await requirePeerDomainRolledOut(options);
   await options.confirmFinish();
   await clearServerCaMarkers(dir);
   const steps = await updateFiles(options);
@@ -184,6 +198,7 @@ async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<
 async function dropOld(options: RotateOptions): Promise<void> {
   const { plan, dir, now, signal, say } = options;
   const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
+  const revoked = await revokeReplacedCas(options);
   await updateFiles(options);
   const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
   if (dropped.length > 0 && !(await isStopped(plan, dir))) {
@@ -192,18 +207,25 @@ async function dropOld(options: RotateOptions): Promise<void> {
       const accepted = await Promise.all(old.map((probe) => acceptsClientCertificate(member, probe, signal)));
       return !accepted.includes(true) && current !== undefined && acceptsClientCertificate(member, current, signal);
     });
+    if (revoked.includes(droppedPkiFolder)) await closeOldConnections(options);
     // Until now, the holder of the leaked keys could have changed the passwords.
     if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
   for (const folder of interim) await retire(dir, folder);
   const retired = await retire(dir, droppedPkiFolder);
   say(`the old CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
+  if (revoked.includes(droppedPkiFolder))
+    say(
+      "ask the root's owner to revoke the old CA: members reject it, but clients and other systems that trust the root do not",
+    );
 }
 
 /** @returns its new folder */
 async function retire(dir: string, folder: string): Promise<string> {
   const found = await authorityState(join(dir, folder));
-  const retired = retiredPkiFolder(found.state === 'whole' ? found.certificate.serial : 'unknown');
+  const { serial = 'unknown', fingerprint = serial } = found.state === 'whole' ? found.certificate : {};
+  // The serial numbers of other tools' CAs may begin alike.
+  const retired = retiredPkiFolder((await pathExists(join(dir, retiredPkiFolder(serial)))) ? fingerprint : serial);
   await moveWithinDir(dir, folder, retired);
   return retired;
 }

@@ -81,7 +81,7 @@ const notes: Readonly<Record<string, string>> = {
   'cert revoke':
     'Running members of the included store refuse the certificate within a second. If it was interrupted, run it again.',
   'cert renew':
-    'Without names it renews what is due, so it can run from cron: [certificates](certificates.md#renew-certificates).',
+    'Without names it renews what is due, so it can run from cron: [renewal](renewal.md#renew-certificates).',
   'cert rotate-ca':
     'Each stage is verified on the running members before the next one begins: [certificates](certificates.md#replace-the-ca).',
   'cert verify': 'What it checks: [certificates](certificates.md#check-certificates).',

@@ -1,7 +1,7 @@
 // The commands for CAs that were created elsewhere, or whose root is kept there.
 
-import { join, resolve } from 'node:path';
-import { authorityFiles, type Certificate, isTokenUri, openAuthorityKey, readBytes, readCertificates } from '#pki';
+import { join } from 'node:path';
+import { authorityFiles, isTokenUri } from '#pki';
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors.js';
 import { usageError } from '../../../usage.js';
@@ -11,19 +11,18 @@ import { pkiFolder } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
 import type { Context } from '../command.js';
-import { type Options, resolveOptionalPath } from '../options.js';
-import { readPlan, requirePlanFile } from '../plan-file.js';
-
-const keySizeMax = 65_536;
+import type { Options } from '../options.js';
+import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
+import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 
 /** `quorate cert ca-import` */
 export async function caImportCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
-  const certificates = await givenChain(given);
+  const { certificates, key, passphrase: own } = await readSuppliedCa(context, String(given.certificate), given);
   await requireAdoptedCa(dir, certificates);
-  const { key, passphrase } = await givenKey(String(given.key), context);
-  const notes = await importCa(context, { certificates, key, passphrase });
+  const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
+  const notes = await importCa(context, { certificates, key, passphrase }, await checksOf(context, given));
   for (const note of notes) terminal.say(`note: ${note}`);
   const [{ commonName, notAfter }] = certificates;
   const certificate = join(folder, authorityFiles.certificate);
@@ -35,9 +34,8 @@ export async function caImportCommand(context: Context, given: Options): Promise
 
 /** `quorate cert ca-request` */
 export async function caRequestCommand(context: Context, { json }: Options): Promise<void> {
-  const { terminal, dir } = context;
-  await createCaCsr(context, await readPlan(context));
-  const request = join(dir, pkiFolder, authorityFiles.request);
+  const { terminal } = context;
+  const request = await createCaCsr(context, await readPlan(context));
   if (json === true) terminal.json({ request });
   else terminal.result(request);
   terminal.say('sign it with the root CA, as a CA certificate; then: quorate cert ca-install CERTIFICATE --root ROOT');
@@ -45,35 +43,24 @@ export async function caRequestCommand(context: Context, { json }: Options): Pro
 
 /** `quorate cert ca-install` */
 export async function caInstallCommand(context: Context, given: Options): Promise<void> {
-  const { terminal, dir } = context;
-  const folder = join(dir, pkiFolder);
-  const certificates = await givenChain(given);
-  const notes = await installCa(context, certificates);
+  const { terminal, flag } = context;
+  const certificates = await readChain(String(given.certificate), given);
+  const { folder, isSuccessor, notes } = await installCa(context, certificates, await checksOf(context, given));
   for (const note of notes) terminal.say(`note: ${note}`);
   const [{ commonName, notAfter }] = certificates;
   if (given.json === true)
     terminal.json({ certificate: join(folder, authorityFiles.certificate), commonName, notAfter });
-  terminal.say(`installed ${commonName}, which expires ${notAfter.toISOString()}; next: quorate apply`);
+  const next = isSuccessor ? 'cert rotate-ca' : 'apply';
+  terminal.say(`installed ${commonName}, which expires ${notAfter.toISOString()}; next: quorate ${next}${flag}`);
 }
 
-/** The CA certificate with its chain, from its own file and that of the root. */
-async function givenChain({ certificate, root }: Options): Promise<readonly [Certificate, ...Certificate[]]> {
-  const chain = await readCertificates(resolve(String(certificate)));
-  const rest = resolveOptionalPath(root);
-  return rest === undefined ? chain : [...chain, ...(await readCertificates(rest))];
-}
-
-/** The key, and the passphrase to store it with: the previous one, or a new one. */
-async function givenKey(text: string, { passphrases }: Context) {
-  if (isTokenUri(text))
-    return { key: await passphrases.open((pin) => openAuthorityKey(text, text, pin)), passphrase: undefined };
-  const path = resolve(text);
-  const pem = (await readBytes(path, keySizeMax)).toString('utf8');
-  const opened = await passphrases.open(async (passphrase) => ({
-    key: await openAuthorityKey(pem, path, passphrase),
-    passphrase,
-  }));
-  return { key: opened.key, passphrase: opened.passphrase ?? (await passphrases.forNew()) };
+async function checksOf(context: Context, given: Options) {
+  const plan = await findPlan(context).catch((error: unknown) => {
+    if (!(error instanceof WizardError) || error.code !== 'plan-refused') throw error;
+    context.terminal.say('warning: the plan is invalid, so the CA is not checked against it');
+    return undefined;
+  });
+  return { plan, confirmWarnings: confirmWarnings(context, given) };
 }
 
 export async function certPassphraseCommand(context: Context, given: Options): Promise<void> {

@@ -6,6 +6,12 @@ import { type CommandCatalogue, jsonOption } from '../command.js';
 // The built-in ones; #pki has them too, and is not loaded for a description.
 const profiles = 'server, peer, client, healthcheck-client, apiserver-etcd-client, proxy-client, metrics-client';
 
+const suppliedCaOptions = {
+  '--root <file>': 'for an intermediate CA: the root certificate, and any between',
+  '--password-fd <n>': 'read the password of the PKCS#12 or key file from this file descriptor',
+  '--password-env <name>': 'read it from this environment variable',
+} as const;
+
 export const certCommands: CommandCatalogue = {
   'cert issue': {
     summary: 'issue a certificate, for a new key or for a certificate signing request',
@@ -125,16 +131,21 @@ export const certCommands: CommandCatalogue = {
   'cert rotate-ca': {
     summary: 'replace the CA and all certificates while the cluster runs',
     options: {
+      '--cert <file>': 'rotate to this CA instead of creating one: its certificate, or a PKCS#12 file',
+      '--key <file>': 'the key of --cert in PEM, or its pkcs11: URI',
+      ...suppliedCaOptions,
       '--finish': 'stop trusting the old CA, once all clients have their new kits',
       '--new-keys': 'also replace every key and password in DIR, after a copy of it has leaked',
       '--status': 'only show the progress, and the clients that --finish would lock out',
-      '-y, --yes': "do not ask before --finish, or before uploading the API server's files",
+      '-y, --yes':
+        "do not ask before leaving a company's root, before --finish, or before uploading the API server's files",
       ...jsonOption,
     },
     examples: {
       'quorate cert rotate-ca':
         'trusts both CAs and issues new client kits; old kits keep working; exit code 2: run --finish next',
       'quorate cert rotate-ca --new-keys': 'the same with new keys, after a leak',
+      'quorate cert rotate-ca --cert next.crt --key next.key --root root.crt': "the same with your company's next CA",
       'quorate cert rotate-ca --finish': 'removes the old CA; safe to repeat',
     },
     changesDir: ({ status }) => status !== true,
@@ -191,10 +202,14 @@ export const certCommands: CommandCatalogue = {
   'cert ca-import': {
     summary: 'import an existing CA with its key',
     arguments: {
-      '<certificate>': 'the CA certificate; the file may contain its chain',
-      '<key>': 'the CA key in PEM, encrypted or not; or its pkcs11: URI, if it is on a token',
+      '<certificate>': 'the CA certificate, optionally with its chain; or a PKCS#12 file, which needs no KEY',
+      '[key]': 'the CA key in PEM, encrypted or not; or its pkcs11: URI, if it is on a token',
     },
-    options: { '--root <file>': 'for an intermediate CA: the root certificate, and any between', ...jsonOption },
+    options: {
+      ...suppliedCaOptions,
+      '-y, --yes': 'do not ask if the CA does not fit the plan or the running members',
+      ...jsonOption,
+    },
     examples: {
       'quorate cert ca-import ca.crt ca.key --dir demo': 'before quorate init or quorate apply, which then use it',
       'quorate cert ca-import issuing.crt issuing.key --root root.crt':
@@ -209,7 +224,7 @@ export const certCommands: CommandCatalogue = {
     options: jsonOption,
     examples: {
       'quorate cert ca-request':
-        'writes DIR/pki/ca.csr; quorate apply does the same if the plan has pki.authority: offline-root',
+        'writes DIR/pki/ca.csr, as quorate apply does with pki.authority: offline-root; if DIR has a CA, DIR/pki-request/ca.csr for the next one',
       "printf 'basicConstraints=critical,CA:TRUE,pathlen:1\\nkeyUsage=critical,keyCertSign,cRLSign\\nsubjectKeyIdentifier=hash\\n' >ext; openssl x509 -req -in ca.csr -CA root.crt -CAkey root.key -days 1825 -extfile ext -out ca.crt":
         "signs it with openssl, on the machine of the root CA; pathlen:1 allows the portal's CA below it",
     },
@@ -218,11 +233,16 @@ export const certCommands: CommandCatalogue = {
     load: async () => (await import('./authority.js')).caRequestCommand,
   },
   'cert ca-install': {
-    summary: 'install the CA certificate that the root CA has signed, the first one or a renewed one',
+    summary: 'install the CA certificate that the root CA has signed: the first, a renewed or the next one',
     arguments: { '<certificate>': 'the CA certificate; the file may contain its chain' },
-    options: { '--root <file>': 'the root certificate, and any between', ...jsonOption },
+    options: {
+      '--root <file>': 'the root certificate, and any between',
+      '-y, --yes': 'do not ask if the CA does not fit the plan',
+      ...jsonOption,
+    },
     examples: {
-      'quorate cert ca-install ca.crt --root root.crt': 'then run quorate apply',
+      'quorate cert ca-install ca.crt --root root.crt':
+        'then run quorate apply, or for the next CA, quorate cert rotate-ca',
       'quorate cert ca-install renewed.crt --root root.crt': 'renewed for the same key; then run quorate apply',
     },
     changesDir: true,

@@ -2,6 +2,7 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
 import { syncPortalRecords } from '../../../portal/records/administration.js';
+import { usageError } from '../../../usage.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import {
   type RotationStage,
@@ -22,6 +23,7 @@ import {
   type Lockouts,
   lockoutLines,
 } from './rotation-notes.js';
+import { confirmWarnings, readSuppliedCa } from './supplied-ca.js';
 
 const words: Readonly<Record<RotationStage, string>> = {
   none: 'the CA is not being replaced',
@@ -33,6 +35,11 @@ const words: Readonly<Record<RotationStage, string>> = {
 /** `quorate cert rotate-ca` */
 export async function rotateCa(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
+  if (given.cert === undefined && (given.key ?? given.root ?? given.passwordFd ?? given.passwordEnv) !== undefined)
+    throw usageError(
+      '--key, --root, --password-fd and --password-env need --cert',
+      "add --cert with the new CA's certificate",
+    );
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
   // They would get no certificate from the new CA, and lose their access.
@@ -43,6 +50,8 @@ export async function rotateCa(context: Context, given: Options): Promise<ExitCo
     ...openWorkspace(context, plan),
     finish: given.finish === true,
     newKeys: given.newKeys === true,
+    supplied: given.cert === undefined ? undefined : await readSuppliedCa(context, given.cert, given),
+    confirmWarnings: confirmWarnings(context, given),
     confirmFinish: async () => {
       lockedOut = await confirmFinish(context, given, plan);
     },

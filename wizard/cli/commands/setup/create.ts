@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { publicMode, writeNewFile } from '#pki';
 import { computePendingSteps } from '../../../apply/apply.js';
+import { fitPlanToCa } from '../../../certificates/ca.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { printPlan } from '../../../plan/print.js';
@@ -49,10 +50,11 @@ export async function writeFolder(
   const plan = await withLock(dir, { command: 'init', signal }, async () => {
     // Another command may have written or changed the plan since this one looked for it.
     const found = await findPlan(context);
-    if (found === undefined) await writeNewFile(join(dir, planFile), printPlan(chosen), publicMode);
-    else if (isNew && !isDeepStrictEqual(found, chosen)) throw planDiffers(dir, 'your answers');
-    await applyWholePlan(context, found ?? chosen, { yes: !asks }, { passwords });
-    return found ?? chosen;
+    const fitted = await fitPlanToCa(dir, chosen);
+    if (found === undefined) await writeNewFile(join(dir, planFile), printPlan(fitted), publicMode);
+    else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
+    await applyWholePlan(context, found ?? fitted, { yes: !asks }, { passwords });
+    return found ?? fitted;
   });
   terminal.done(isNew ? `created ${dir}` : `${dir} is up to date`);
   return plan;

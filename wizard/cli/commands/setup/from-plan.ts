@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { computePendingSteps } from '../../../apply/apply.js';
+import { fitPlanToCa } from '../../../certificates/ca.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { defaultPlan, type Plan } from '../../../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../../../runtime/ports.js';
@@ -32,7 +33,8 @@ async function choosePlan(
     if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
     return existing ?? withFreePorts(defaultPlan, probePort, terminal.say);
   }
-  const { plan, warnings } = await readAnswersFile(file);
+  const { plan: answered, warnings } = await readAnswersFile(file);
+  const plan = await fitPlanToCa(dir, answered);
   for (const warning of warnings) printPlanFinding(terminal, warning);
   if (existing !== undefined && !isDeepStrictEqual(plan, existing))
     throw planDiffers(dir, file === '-' ? 'the answers on stdin' : file);

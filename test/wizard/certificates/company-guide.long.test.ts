@@ -1,0 +1,29 @@
+import { CompanyPki } from '../../company-pki.js';
+import { judge } from '../../judges.js';
+import { appliedCluster } from '../run/cluster.js';
+import { followCompanyGuide } from './company-guide.js';
+import { canWrite, copyKit, exits } from './kit-copies.js';
+
+const { serial } = judge('etcd', 'etcdctl', 'openssl', 'curl');
+
+for (const engine of ['included', 'etcd'] as const)
+  serial(`the guide to a company's CA works on three members without a failed request: ${engine}`, (t) =>
+    followCompanyGuide(t, { engine, count: 3 }),
+  );
+
+serial('running etcd members move to a CA that forbids the default name of peers', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'etcd', count: 3 });
+  const pki = new CompanyPki(cluster.at('..'));
+  const rotate = (code: number, ...options: string[]) => exits(t, cluster, code, 'cert', 'rotate-ca', ...options);
+  await exits(t, cluster, 0, 'up', '-d');
+  await rotate(2, ...pki.issue('open', { constraints: '' }));
+  await rotate(0, '--finish');
+  const next = pki.issue('next');
+  t.regex((await rotate(1, ...next)).stderr, /set pki\.peerDomain to corp\.example/);
+  cluster.writePlan((text) => `${text}pki: { peerDomain: corp.example }\n`);
+  await rotate(2, ...next);
+  t.regex((await rotate(1, '--finish')).stderr, /pending settings\nhint: quorate up/);
+  await exits(t, cluster, 0, 'up', '-d');
+  await rotate(0, '--finish');
+  t.true(await canWrite(cluster, copyKit(cluster, 'app')));
+});

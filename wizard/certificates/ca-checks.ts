@@ -1,0 +1,155 @@
+// Compares a CA that was created elsewhere with the plan, the running members and the CAs that DIR has had.
+
+import { join } from 'node:path';
+import {
+  type AuthorityChain,
+  authorityFiles,
+  canSignAuthorities,
+  certificatesOf,
+  constraintFindings,
+  findPeerDomain,
+  fitToConstraints,
+  haveSameKey,
+  intermediatesOf,
+  isCreatedByQuorate,
+  isSignedBy,
+  parseCertificate,
+  pathExists,
+  peerName,
+  permitsName,
+  rootOf,
+} from '#pki';
+import { desiredArtifacts } from '../artifacts/desired.js';
+import { implicitAltNames } from '../artifacts/members.js';
+import { mapConcurrent } from '../concurrent.js';
+import { engineFor } from '../engine/engines.js';
+import { WizardError } from '../errors.js';
+import { invitedUsersOf, type Plan } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { tlsHandshake } from '../store/handshake.js';
+import { withDirLedger } from '../workspace/authority.js';
+import { knownAuthorities } from '../workspace/authority-history.js';
+import { pkiFolder } from '../workspace/layout.js';
+
+/** Returns the plan with `pki.peerDomain` if the CA forbids the default name of peers; otherwise the same object. */
+export function withNeededPeerDomain(plan: Plan, chain: AuthorityChain): Plan {
+  const usesDefault =
+    engineFor(plan).needsPeerName && runtimeFor(plan).layout.hasMemberFiles && plan.pki.peerDomain === undefined;
+  const peerDomain = usesDefault && !permitsName(certificatesOf(chain), peerName) ? findPeerDomain(chain) : undefined;
+  return peerDomain === undefined ? plan : { ...plan, pki: { ...plan.pki, peerDomain } };
+}
+
+/** Everything in the plan that the CA can't issue. Pure. */
+export function findPlanConflicts(plan: Plan, dir: string, chain: AuthorityChain): readonly string[] {
+  const requests = [
+    ...desiredArtifacts(plan, dir).flatMap((artifact) => ('request' in artifact ? [artifact.request] : [])),
+    ...invitedUsersOf(plan).map(({ name }) => ({ commonName: name, names: [] })),
+  ];
+  const findings = requests.flatMap((request) => constraintFindings(fitToConstraints(request, chain), chain));
+  const conflicts = [...new Set(findings.map(({ reason }) => reason))];
+  if (plan.portal !== undefined && !canSignAuthorities(chain))
+    conflicts.push("the plan has a portal, but the CA's path length allows no CA below it: it needs pathlen:1");
+  if (plan.pki.authority !== 'root' && chain.issuers.length === 0)
+    conflicts.push(`the plan has pki.authority: ${plan.pki.authority}, but this is a root CA`);
+  return conflicts;
+}
+
+export function omittedNameNotes(plan: Plan, chain: AuthorityChain): readonly string[] {
+  if (!runtimeFor(plan).layout.hasMemberFiles) return [];
+  const implicit = new Set(plan.members.flatMap((member) => implicitAltNames(plan, member, 'server')));
+  const omitted = [...implicit].filter((name) => !permitsName(certificatesOf(chain), name));
+  return omitted.length === 0
+    ? []
+    : [`members' certificates omit these names, which the CA forbids: ${omitted.join(', ')}`];
+}
+
+/** The running members whose certificates are from another CA. Members that do not respond may not exist yet. */
+export async function findLiveConflicts(
+  plan: Plan,
+  chain: AuthorityChain,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const conflicts = await mapConcurrent(plan.members, async ({ name, host, clientPort: port }) => {
+    const handshake = await tlsHandshake({ endpoint: { host, port }, signal }).catch(() => undefined);
+    const [served] = handshake?.chain ?? [];
+    if (served === undefined || isSignedBy({ pem: served.toString() }, chain.certificate)) return [];
+    return [
+      `${name} is running with a certificate of another CA; to replace a cluster's CA, run quorate cert rotate-ca --cert FILE --key FILE in the folder that has it`,
+    ];
+  });
+  signal.throwIfAborted();
+  return conflicts.flat();
+}
+
+/** The CAs that DIR has or had, each with its folder. */
+export async function readKnownChains(dir: string): Promise<readonly (AuthorityChain & { readonly folder: string })[]> {
+  return (await knownAuthorities(dir)).flatMap(({ folder, chain }) => {
+    const [certificate, ...issuers] = chain.map((der) => parseCertificate(Buffer.from(der, 'base64'), folder));
+    return certificate === undefined ? [] : [{ folder, certificate, issuers }];
+  });
+}
+
+/** Checks that a rotation to this CA can be completed. @throws WizardError `rotation` */
+export async function requireSuccessor(plan: Plan, dir: string, next: AuthorityChain): Promise<void> {
+  const refuse = (why: string, hint: string): never => {
+    throw new WizardError('rotation', `can't rotate to ${next.certificate.commonName}: ${why}; nothing was changed`, {
+      hint,
+    });
+  };
+  const known = await readKnownChains(dir);
+  for (const { folder, certificate } of known) {
+    if (haveSameKey(certificate, next.certificate))
+      refuse(
+        `it has the same key as the CA in ${folder}`,
+        'use a CA with a new key; quorate cert ca-install installs a renewed certificate of the present CA',
+      );
+    if (next.issuers.some((issuer) => haveSameKey(issuer, certificate)))
+      refuse(
+        `it is below the CA in ${folder}, whose certificates would stay valid`,
+        'have it signed by a CA that has not issued certificates for this cluster',
+      );
+  }
+  // etcd compares only serial numbers with the revocation list.
+  const siblings = known.filter((each) => haveSameKey(rootOf(each), rootOf(next)));
+  const taken = await withDirLedger({ dir }, (ledger) =>
+    intermediatesOf(next).find(
+      ({ serial }) =>
+        ledger.revocationOf(serial) !== undefined || siblings.some(({ certificate }) => certificate.serial === serial),
+    ),
+  );
+  if (taken !== undefined)
+    refuse(
+      `${taken.commonName} has the serial number of an earlier CA, ${taken.serial}`,
+      'have it signed with another serial number',
+    );
+  const fitted = withNeededPeerDomain(plan, next);
+  const conflicts = findPlanConflicts(fitted, dir, next);
+  if (conflicts.length > 0) refuse(conflicts.join('; '), 'change the plan, or get a CA certificate that allows this');
+  if (fitted !== plan)
+    refuse(
+      `it forbids ${peerName}, by which etcd members recognize each other`,
+      `set pki.peerDomain to ${fitted.pki.peerDomain} in the plan, run ${runtimeFor(plan).texts.start}, then run the same command again`,
+    );
+}
+
+/** Warns if a rotation leaves a root that was created elsewhere. @param next undefined if Quorate creates it */
+export async function leavingRootWarnings(
+  dir: string,
+  present: AuthorityChain,
+  next: AuthorityChain | undefined,
+): Promise<readonly string[]> {
+  const root = rootOf(present);
+  const isOwn =
+    present.issuers.length === 0
+      ? isCreatedByQuorate(root)
+      : await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate));
+  if (isOwn || (next !== undefined && haveSameKey(root, rootOf(next)))) return [];
+  const target = next === undefined ? 'a self-signed CA' : `another root, ${rootOf(next).commonName}`;
+  const advice =
+    next === undefined && present.issuers.length > 0
+      ? '. To stay under it, use --cert and --key, or quorate cert ca-request'
+      : '';
+  return [
+    `the cluster leaves the root ${root.commonName} for ${target}: after --finish, clients that trust only the old root can't connect${advice}`,
+  ];
+}

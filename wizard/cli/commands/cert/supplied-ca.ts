@@ -1,0 +1,90 @@
+// Reads a CA from the files that are named on the command line.
+
+import { resolve } from 'node:path';
+import {
+  isPkcs12,
+  isTokenUri,
+  openAuthorityKey,
+  openPkcs12,
+  parseCertificates,
+  passphraseProblems,
+  readBytes,
+  readCertificates,
+} from '#pki';
+import type { ConfirmWarnings, SuppliedCa } from '../../../certificates/ca.js';
+import { WizardError } from '../../../errors.js';
+import { usageError } from '../../../usage.js';
+import { confirmChange } from '../../questions/ask.js';
+import { readSecret } from '../../secret-input.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+
+const maxFileBytes = 4_194_304;
+
+const readRoots = async ({ root }: Options) => (root === undefined ? [] : readCertificates(resolve(root)));
+
+/** The CA certificate with its chain, from its own file and that of the root. */
+export const readChain = async (file: string, given: Options): Promise<SuppliedCa['certificates']> => [
+  ...(await readCertificates(resolve(file))),
+  ...(await readRoots(given)),
+];
+
+interface OpenedCa extends SuppliedCa {
+  /** The CA passphrase, if it opened the key. */
+  readonly passphrase: string | undefined;
+}
+
+/** @param file certificates or PKCS#12 @throws WizardError `usage` · PkiError */
+export async function readSuppliedCa(context: Context, file: string, given: Options): Promise<OpenedCa> {
+  const roots = await readRoots(given);
+  const { certificates, ...opened } = await withPassword(context, given, await readFiles(resolve(file), given.key));
+  return { ...opened, certificates: [...certificates, ...roots] };
+}
+
+type Decrypt = (password?: string) => Promise<SuppliedCa>;
+
+/** Reads each file once, because it may be a pipe. */
+async function readFiles(path: string, key: string | undefined): Promise<Decrypt> {
+  const bytes = await readBytes(path, maxFileBytes);
+  if (isPkcs12(bytes)) {
+    if (key !== undefined && resolve(key) !== path)
+      throw usageError(`${path} is a PKCS#12 file, which contains the key`, 'omit the key file');
+    return (password) => openPkcs12(bytes, path, password);
+  }
+  const certificates = parseCertificates(bytes, path);
+  if (key === undefined)
+    throw usageError(`the key of ${path} is missing`, 'name its key file too, or use a PKCS#12 file');
+  const where = isTokenUri(key) ? key : resolve(key);
+  const text = isTokenUri(key) ? key : (await readBytes(where, maxFileBytes)).toString('utf8');
+  return async (password) => ({ certificates, key: await openAuthorityKey(text, where, password) });
+}
+
+async function withPassword({ passphrases, terminal }: Context, given: Options, decrypt: Decrypt): Promise<OpenedCa> {
+  const { passwordFd: descriptor, passwordEnv: variable } = given;
+  if (descriptor === undefined && variable === undefined)
+    return passphrases.open(async (passphrase) => ({
+      ...(await decrypt(passphrase)),
+      passphrase: passphraseProblems(passphrase ?? '').length === 0 ? passphrase : undefined,
+    }));
+  const input = {
+    what: 'password of the CA file',
+    flag: '--password',
+    descriptor,
+    variable,
+    generate: false,
+    known: true,
+    check: () => undefined,
+  };
+  return { ...(await decrypt(await readSecret(input, terminal))), passphrase: undefined };
+}
+
+/** Asks only at a terminal. */
+export const confirmWarnings =
+  ({ terminal }: Context, { yes }: Options): ConfirmWarnings =>
+  async (warnings) => {
+    if (warnings.length === 0) return;
+    terminal.endProgress();
+    for (const warning of warnings) terminal.say(`warning: ${warning}`);
+    if (yes === true || !terminal.interactive || (await confirmChange('Continue anyway?'))) return;
+    throw new WizardError('cancelled', 'cancelled: the CA was not changed');
+  };

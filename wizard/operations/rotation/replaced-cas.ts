@@ -1,0 +1,44 @@
+// Members trust a root, and with it every intermediate CA that a rotation has replaced. The new CA's revocation list names those.
+
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import { replacedCaSerial, toCertificateId } from '#cluster/settings';
+import { authorityFiles, type Certificate, haveSameKey, type Ledger, pathExists, rootOf } from '#pki';
+import { readSigningCa } from '../../certificates/ca.js';
+import { readKnownChains } from '../../certificates/ca-checks.js';
+import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+/**
+ * Revokes the earlier CAs under the signing CA's root: by serial number for etcd, and by key for the included store. Safe to repeat.
+ * @returns their folders
+ */
+export async function revokeReplacedCas({ plan, dir, passphrases, now }: Workspace): Promise<readonly string[]> {
+  const root = rootOf(await readSigningCa(dir));
+  const replaced = (await readKnownChains(dir)).filter(
+    (each) => each.folder !== pkiFolder && each.issuers.length > 0 && haveSameKey(rootOf(each), root),
+  );
+  if (replaced.length === 0) return [];
+  for (const { folder, certificate } of replaced) {
+    const renewals = (await pathExists(join(dir, folder, authorityFiles.ledger)))
+      ? await withDirLedger({ dir }, (ledger) => serialsForKey(ledger, certificate, now()), folder)
+      : [];
+    const serials = new Set([
+      certificate.serial,
+      ...renewals,
+      replacedCaSerial(toCertificateId(new X509Certificate(certificate.pem))).toLowerCase(),
+    ]);
+    await withDirLedger({ dir }, (ledger) => ledger.revoke([...serials], 'superseded', now()));
+  }
+  await syncRevocationsBetweenCas({ plan, dir, passphrases, now: now() }, false);
+  return replaced.map(({ folder }) => folder);
+}
+
+/** `cert ca-install` may have installed several certificates for one key. */
+const serialsForKey = (ledger: Ledger, certificate: Certificate, now: Date): readonly string[] =>
+  [...ledger.select({ now, profiles: ['intermediate'] })].flatMap(({ serial }) => {
+    const pem = ledger.certificateOf(serial);
+    return pem !== undefined && haveSameKey({ pem }, certificate) ? [serial] : [];
+  });
