@@ -265,10 +265,18 @@ export async function collectClusterStatus(
       collectInventory(plan, { dir, flag, signal, now: () => now }),
       compareMemberLists(client, plan, signal),
     ]);
+    const late = plan.members.filter(
+      ({ name }) =>
+        plan.cluster.engine === 'included' &&
+        !versions.has(name) &&
+        answered.some((each) => each.name === name && each.version !== undefined),
+    );
+    // Otherwise a member that was slow once would be shown with the version of its API.
+    const lateVersions = await quorateVersions({ ...plan, members: late }, dir, signal);
     const releases = await runtimeFor(plan).driver.releases?.(dir);
     const members = (await withFaults(plan, dir, await withDivergence(client, answered))).map((member) => {
       const release = releases?.get(member.name);
-      const quorateVersion = versions.get(member.name);
+      const quorateVersion = versions.get(member.name) ?? lateVersions.get(member.name);
       return {
         ...member,
         ...(quorateVersion !== undefined && { quorateVersion }),
