@@ -12,7 +12,7 @@ import { measure, type Round, type Section, sectionOf } from './section.js';
 const hangMs = 25_000;
 const leaseCount = 20;
 
-async function withDelayedSyncs<Result>(
+export async function withDelayedSyncs<Result>(
   members: readonly Connected[],
   delayMs: number,
   work: () => Promise<Result>,

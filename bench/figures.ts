@@ -7,8 +7,8 @@ export const percentile = (values: readonly number[], share: number): number => 
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? Number.NaN;
 };
 
-export const shown = (value: number): string =>
-  value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(3);
+/** Three significant digits, which is more than two runs agree on. A ratio to zero has none. */
+export const shown = (value: number): string => (Number.isFinite(value) ? String(Number(value.toPrecision(3))) : '-');
 
 /** A Markdown table with aligned columns; numbers right-aligned. */
 export function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {

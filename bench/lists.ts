@@ -17,11 +17,17 @@ const gatewayReaders = 15;
 const keysPerTxn = 100;
 
 /** Writes the keys `NAME/0`, `NAME/1` and so on. */
-export async function fill(session: ClientHttp2Session, name: string, keys: number, valueBytes: number): Promise<void> {
+export async function fill(
+  session: ClientHttp2Session,
+  name: string,
+  keys: number,
+  valueBytes: number,
+  lease = 0,
+): Promise<void> {
   const value = Buffer.alloc(valueBytes, 'v');
   for (let first = 0; first < keys; first += keysPerTxn) {
     const success = Array.from({ length: keysPerTxn }, (_, n) => ({
-      requestPut: { key: Buffer.from(`${name}/${first + n}`), value },
+      requestPut: { key: Buffer.from(`${name}/${first + n}`), value, lease },
     }));
     await call(session, requestOf('KV/Txn', etcdserverpb.TxnRequest.encode({ success })));
   }

@@ -7,11 +7,13 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { measureBackup } from './backup.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
+import { measureDeletes } from './deletes.js';
 import { measureDisks } from './disks.js';
 import { measureFailover } from './failover.js';
 import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
 import { measureJoining } from './joining.js';
+import { measureKubernetes } from './kubernetes.js';
 import { measureLarge } from './large.js';
 import { measureLists } from './lists.js';
 import { measureNeighbours } from './neighbours.js';
@@ -33,8 +35,10 @@ const { values: options } = parseArgs({
     seconds: { type: 'string', default: '4' },
     starts: { type: 'string', default: '5' },
     keys: { type: 'string', default: '1000000' },
-    /** The amount of data in the sections `lists` and `joining`. */
+    /** The amount of data in the sections `lists`, `joining` and `kubernetes`. */
     megabytes: { type: 'string', default: '500' },
+    /** For the section `kubernetes`. */
+    minutes: { type: 'string', default: '20' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
     /** Sections that start a cluster of each engine start only this one. */
@@ -113,6 +117,11 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
   lists: ['One run', () => measureLists(beginFresh, Number(options.megabytes))],
   joining: ['One run', async () => measureJoining(await beginFresh(), Number(options.megabytes))],
+  deletes: ['One run', async () => measureDeletes(await beginFresh())],
+  kubernetes: [
+    'One run',
+    async () => measureKubernetes(await beginFresh(), Number(options.megabytes), Number(options.minutes)),
+  ],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
   backup: ['One run', () => measureBackup(folder)],
@@ -122,7 +131,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
 };
 
-const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--users 1000] [--engine included] [--write]
+const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes 20] [--users 1000] [--engine included] [--write]
 loads: ${Object.keys(loads).join('; ')}
 `;
 

@@ -32,6 +32,10 @@ export const memoryMegabytes = (pids: readonly number[]): { readonly now: number
   peak: Math.max(...pids.map((pid) => statusMegabytes(pid, 'VmHWM'))),
 });
 
+/** The memory of the largest process in MB without mapped files, which the kernel can reclaim. */
+export const anonymousMegabytes = (pids: readonly number[]): number =>
+  Math.max(...pids.map((pid) => statusMegabytes(pid, 'RssAnon')));
+
 /** Runs a command and returns its stdout. An error contains its stderr. */
 export function run(command: string, args: readonly string[], options: SpawnOptions = {}): Promise<string> {
   const child = spawn(command, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });

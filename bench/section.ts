@@ -60,8 +60,8 @@ function tableOf(measured: Measured): string {
   const names = [...new Set(all.flatMap((round) => Object.keys(round)))];
   const rows = Object.entries(measured).flatMap(([load, { included, etcd }]) => {
     const medians = (figure: (name: string, n: number) => number | undefined): number[] =>
-      names.map((name) => median(included.map((_, n) => figure(name, n) ?? Number.NaN)));
-    return [
+      names.map((name) => median((included.length > 0 ? included : etcd).map((_, n) => figure(name, n) ?? Number.NaN)));
+    const three = [
       [`${load}: included`, ...medians((name, n) => included[n]?.[name])],
       [`${load}: etcd`, ...medians((name, n) => etcd[n]?.[name])],
       [
@@ -69,6 +69,8 @@ function tableOf(measured: Measured): string {
         ...medians((name, n) => (included[n]?.[name] ?? Number.NaN) / (etcd[n]?.[name] ?? Number.NaN)),
       ],
     ];
+    // With --engine, only one row has figures.
+    return included.length === 0 ? three.slice(1, 2) : etcd.length === 0 ? three.slice(0, 1) : three;
   });
   return table(['', ...names], rows);
 }

@@ -1,10 +1,7 @@
 // A real API server keeps running while its store is recovered from a member that lags.
 
-import { execFile, spawn } from 'node:child_process';
-import { generateKeyPairSync, randomUUID } from 'node:crypto';
-import { once } from 'node:events';
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
@@ -12,9 +9,9 @@ import { engineNames } from '../../wizard/plan/values.js';
 import { stopMembers } from '../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
-import { freePort } from '../ports.js';
 import type { TestCluster } from '../wizard/run/cluster.js';
 import { prepared } from '../wizard/run/prepared.js';
+import { startApiServer } from './api-server.js';
 
 const maps = '/api/v1/namespaces/default/configmaps';
 
@@ -30,42 +27,21 @@ async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
 }
 
 /** @returns kubectl for it */
-async function startApiServer(
+async function startKubernetes(
   t: ExecutionContext,
   { at, members }: TestCluster,
 ): Promise<(...args: string[]) => Promise<string>> {
-  const [folder, port, token] = [await temporaryFolder(t), await freePort(), randomUUID()];
-  const [key, tokens] = [join(folder, 'accounts.key'), join(folder, 'tokens.csv')];
-  writeFileSync(
-    key,
-    generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs1', format: 'pem' }),
-  );
-  writeFileSync(tokens, `${token},admin,1,system:masters\n`);
-  const flags = {
-    'etcd-servers': members.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`).join(),
-    'etcd-cafile': at('users/root/ca.crt'),
-    'etcd-certfile': at('users/root/root.crt'),
-    'etcd-keyfile': at('users/root/root.key'),
-    'cert-dir': folder,
-    'bind-address': '127.0.0.1',
-    'advertise-address': '127.0.0.1',
-    'endpoint-reconciler-type': 'none',
-    'secure-port': port,
-    'token-auth-file': tokens,
-    'service-account-key-file': key,
-    'service-account-signing-key-file': key,
-    'service-account-issuer': 'https://localhost',
-  };
-  const server = spawn(
-    'kube-apiserver',
-    Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
-    { stdio: 'ignore' },
-  );
-  const ended = once(server, 'exit');
-  t.teardown(() => server.kill('SIGKILL') && ended);
+  const folder = await temporaryFolder(t);
+  const { url, token, caFile, stop } = await startApiServer(folder, {
+    endpoints: members.map(({ clientPort }) => `127.0.0.1:${clientPort}`),
+    ca: at('users/root/ca.crt'),
+    cert: at('users/root/root.crt'),
+    key: at('users/root/root.key'),
+  });
+  t.teardown(stop);
   const connection = [
-    `--server=https://127.0.0.1:${port}`,
-    `--certificate-authority=${folder}/apiserver.crt`,
+    `--server=${url}`,
+    `--certificate-authority=${caFile}`,
     `--token=${token}`,
     `--cache-dir=${folder}`,
   ];
@@ -80,7 +56,7 @@ for (const engine of engineNames)
       t.timeout(600_000);
       const { cluster, done } = await prepared(t, { engine, count: 3 });
       await done('up -d');
-      const kubectl = await startApiServer(t, cluster);
+      const kubectl = await startKubernetes(t, cluster);
       /** `resourceVersion=0` reads the API server's cache. */
       const expectNames = async (query: string, expected: string): Promise<number> => {
         const { items, metadata } = JSON.parse(await kubectl('get', '--raw', `${maps}?${query}`));
