@@ -227,13 +227,16 @@ export class Driver {
 
   #apply(entries: readonly Entry[]): void {
     const { raft, machine, clock, onSlowApply } = this.#parts;
+    const { slowApplyMs, tickMs } = this.#options;
     let began = clock.now();
     for (const entry of entries) {
       machine.apply(entry);
       if (entry.kind === 'membership') raft.setMembership(machine.membership);
       else if (entry.kind === 'empty') this.#backlog.termBegan(entry.term);
       const ended = clock.now();
-      if (ended - began > this.#options.slowApplyMs) onSlowApply(entry, ended - began);
+      const tookMs = ended - began;
+      if (tookMs > slowApplyMs) onSlowApply(entry, tookMs);
+      if (tookMs > tickMs) raft.reportSlowEntry(Math.floor(tookMs / tickMs));
       began = ended;
     }
   }

@@ -211,11 +211,15 @@ export function findMembershipChanges(
   return found;
 }
 
+/** In election timeouts. It bounds how much later a leader that has really failed is replaced. */
+const maxSuspension = 10;
+
 /** Counts ticks since this member last heard from a leader, voted or campaigned. */
 export class ElectionTimer {
   readonly #ticks: number;
   readonly #random: () => number;
   #elapsed = 0;
+  #suspendedTicks = 0;
   #timeout: number;
 
   constructor(ticks: number, random: () => number) {
@@ -225,7 +229,13 @@ export class ElectionTimer {
   }
 
   tick(): void {
-    this.#elapsed += 1;
+    if (this.#suspendedTicks > 0) this.#suspendedTicks -= 1;
+    else this.#elapsed += 1;
+  }
+
+  /** Ignores the next ticks. A restart does not end that, because its message may have waited in a socket. */
+  suspend(ticks: number): void {
+    this.#suspendedTicks = Math.max(this.#suspendedTicks, Math.min(ticks, maxSuspension * this.#ticks));
   }
 
   /** After a message from the leader or a granted vote: starts the same timeout again. */
@@ -238,6 +248,7 @@ export class ElectionTimer {
    * §5.2).
    */
   redraw(): void {
+    this.#suspendedTicks = 0;
     this.#elapsed = 0;
     this.#timeout = this.#draw();
   }

@@ -21,6 +21,9 @@ export type { ProposeResult, RaftOptions } from './core.js';
 const unappliedBytesMaxDefault = 8 * 1024 * 1024;
 const noProgress: ReadonlyMap<MemberId, FollowerProgress> = new Map();
 
+/** Members that are up to four times as slow as this one finish an entry in time. */
+const slowEntryPatience = 3;
+
 /**
  * Raft as a function of its inputs: ticks, messages, proposals and finished writes go in, a Ready comes out. It never
  * waits, and reads nothing but its arguments and the log.
@@ -190,6 +193,11 @@ export class Raft {
     if (this.#leading !== undefined || id !== this.#core.leader) return;
     if (this.#core.mayCampaign) this.#campaign('pre-vote', 'leader-stopped');
     else this.#follow(this.#core.term, noMember);
+  }
+
+  /** Reports that applying an entry took this many ticks. The other members may be silent for longer (README.md, "Slow entries"). */
+  reportSlowEntry(ticks: number): void {
+    if (this.#core.leader !== noMember) this.#core.timer.suspend(slowEntryPatience * ticks);
   }
 
   /** Reports whether a snapshot's data reached the follower completely. */

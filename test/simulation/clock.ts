@@ -7,6 +7,7 @@ export class SimulatedClock implements Clock {
   readonly #owner: number;
   #isOver = false;
   #pausedUntil = 0;
+  #blockedUntil = 0;
 
   constructor(schedule: Schedule, owner: number) {
     this.#schedule = schedule;
@@ -26,12 +27,18 @@ export class SimulatedClock implements Clock {
     this.#pausedUntil = this.now() + ms;
   }
 
+  /** Like `pause`, but the running code sees that the time has passed. */
+  block(ms: number): void {
+    this.pause(ms);
+    this.#blockedUntil = this.#pausedUntil;
+  }
+
   end(): void {
     this.#isOver = true;
   }
 
   now(): number {
-    return this.#schedule.now;
+    return Math.max(this.#schedule.now, this.#blockedUntil);
   }
 
   every(intervalMs: number, callback: () => void): Cancel {
@@ -69,7 +76,7 @@ export class SimulatedClock implements Clock {
   #at(delayMs: number, callback: () => void): void {
     this.#schedule.at(this.#owner, delayMs, () => {
       if (this.#isOver) return;
-      const pauseMs = this.#pausedUntil - this.now();
+      const pauseMs = this.#pausedUntil - this.#schedule.now;
       if (pauseMs > 0) this.#at(pauseMs, callback);
       else callback();
     });

@@ -1,0 +1,39 @@
+import test from 'ava';
+import { put } from '../store/operations.js';
+import { type Replicas, startReplicas, type TimedReplica } from './replicas.js';
+import { codeOf } from './rig.js';
+
+// All times are simulated.
+
+/** Makes the next entry block the member, as the deletion of a large prefix does. */
+function slowDownNextEntry({ replica: { state }, clock }: TimedReplica, ms: number): void {
+  const apply = state.apply.bind(state);
+  state.apply = (entry) => {
+    state.apply = apply;
+    apply(entry);
+    clock.block(ms);
+  };
+}
+
+function applySlowly({ all, leader }: Replicas, leaderMs: number, followerMs: number): void {
+  for (const member of all) slowDownNextEntry(member, member === leader ? leaderMs : followerMs);
+  void codeOf(leader.replica.consensus.propose(put('k', 'v'), undefined));
+}
+
+for (const [leaderMs, followerMs] of [
+  [6000, 2000],
+  [2000, 6000],
+] as const)
+  test(`an entry that takes ${leaderMs} ms on the leader and ${followerMs} ms on followers causes no election`, async (t) => {
+    const cluster = await startReplicas(t, 3);
+    applySlowly(cluster, leaderMs, followerMs);
+    await cluster.pass(12_000);
+    t.like(cluster.leader.replica.leadership, { role: 'leader', term: 1 });
+  });
+
+test('a leader that never finishes a slow entry is replaced', async (t) => {
+  const cluster = await startReplicas(t, 3);
+  applySlowly(cluster, 600_000, 20_000);
+  await cluster.pass(35_000);
+  t.true(cluster.followers.some(({ replica }) => replica.leadership.role === 'leader'));
+});
