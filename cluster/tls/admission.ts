@@ -52,6 +52,7 @@ export class TlsAdmissionControl {
   readonly #material: TlsMaterial;
   /** Accepted connections with their certificate chains. */
   readonly #inside = new Map<TLSSocket, readonly CertificateId[]>();
+  readonly #verified = new WeakSet<readonly CertificateId[]>();
   readonly #stop: () => void;
   readonly #timer: NodeJS.Timeout;
   #holders: ReadonlySet<string>;
@@ -78,7 +79,11 @@ export class TlsAdmissionControl {
       const hint = `Node ${process.version} lost it (nodejs/node#65579); connect again, from now on chains are kept`;
       return { reason: 'the issuers of its certificate are unknown', hint, ...describe(certificate) };
     }
-    const refusal = this.#distrust(chain) ?? this.#misused(certificate, chain) ?? this.#forbidden(certificate);
+    const refusal =
+      this.#distrust(chain) ??
+      this.#misused(certificate, chain) ??
+      this.#forbidden(certificate) ??
+      this.#unsigned(chain);
     if (refusal !== undefined) return refusal;
     this.#watch(socket, chain);
     return this.#options.rules.fromItsAddress ? this.#misplaced(socket, certificate) : undefined;
@@ -108,18 +113,24 @@ export class TlsAdmissionControl {
   }
 
   #distrust(chain: readonly CertificateId[]): CertificateRejection | undefined {
-    const { revocation, authorities } = this.#material.pair;
-    const revoked = revocation?.revokedOf(chain);
-    if (revoked === undefined) {
-      const [own] = chain;
-      if (own === undefined || revocation?.hasReplacedCas !== true || isSignedChain(chain, authorities))
-        return undefined;
-      const hint = 'send the certificate with the intermediate CAs that signed it, and no others';
-      return { reason: 'its chain does not lead to a trusted CA', hint, subject: own.subject, serial: own.serial };
-    }
+    const revoked = this.#material.pair.revocation?.revokedOf(chain);
+    if (revoked === undefined) return undefined;
     const whose = revoked === chain[0] ? 'its certificate was' : 'a CA of its certificate was';
     const hint = `issue a new certificate; revocation list: ${this.#material.files.crl}`;
     return { reason: `${whose} revoked`, hint, subject: revoked.subject, serial: revoked.serial };
+  }
+
+  /** A chain with a decoy could hide a revoked CA. Without revocations, the cost of verifying it again is saved. */
+  #unsigned(chain: readonly CertificateId[]): CertificateRejection | undefined {
+    const { revocation, authorities } = this.#material.pair;
+    const [own] = chain;
+    if (own === undefined || !revocation?.size || this.#verified.has(chain)) return undefined;
+    if (isSignedChain(chain, authorities)) {
+      this.#verified.add(chain);
+      return undefined;
+    }
+    const hint = 'send the certificate with the intermediate CAs that signed it, and no others';
+    return { reason: 'its chain does not lead to a trusted CA', hint, subject: own.subject, serial: own.serial };
   }
 
   #misused(certificate: X509Certificate, chain: readonly CertificateId[]): CertificateRejection | undefined {
@@ -171,7 +182,7 @@ export class TlsAdmissionControl {
     let looked = 0;
     for (const [socket, chain] of this.#inside) {
       if (++looked % sweepBatch === 0) await new Promise(setImmediate);
-      const refusal = this.#distrust(chain) ?? (withdrawn ? this.#orphaned(chain) : undefined);
+      const refusal = this.#distrust(chain) ?? (withdrawn ? this.#orphaned(chain) : undefined) ?? this.#unsigned(chain);
       if (refusal !== undefined) this.#end(socket, refusal);
     }
   }

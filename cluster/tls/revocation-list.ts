@@ -147,10 +147,6 @@ export class CrlSet {
     this.nextUpdate = times.length === 0 ? undefined : new Date(Math.min(...times));
   }
 
-  get hasReplacedCas(): boolean {
-    return this.#replacedCas.size > 0;
-  }
-
   get size(): number {
     return [...this.#revoked.values()].reduce((sum, { size }) => sum + size, 0);
   }
@@ -162,9 +158,8 @@ export class CrlSet {
    */
   revokedOf(chain: readonly CertificateId[]): CertificateId | undefined {
     const isListed = (issuer: string, serial: string): boolean => this.#revoked.get(issuer)?.has(serial) === true;
-    const replaced = this.hasReplacedCas
-      ? chain.find((each) => this.#replacedCas.has(replacedCaSerial(each)))
-      : undefined;
+    const replaced =
+      this.#replacedCas.size > 0 ? chain.find((each) => this.#replacedCas.has(replacedCaSerial(each))) : undefined;
     return (
       replaced ??
       chain.find(

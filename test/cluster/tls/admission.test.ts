@@ -277,35 +277,36 @@ test('a connection is closed when its certificate expires, others stay open', as
   long.destroy();
 });
 
-test.serial(
-  'a replaced CA is rejected, also behind another certificate with its name, while its successor is accepted',
-  async (t) => {
-    const { folder, authority, url, revocations, crl } = await open(t);
-    const at = (name: string): string => join(folder, name);
-    const clientOf = (name: string): TlsFiles => {
-      const ca = { cert: at(`${name}.crt`), key: at(`${name}.key`) };
-      issueAuthority(folder, authority, ca);
-      const files = issue(folder, ca, { name: `of-${name}` });
-      writeFileSync(files.cert, readFileSync(ca.cert), { flag: 'a' });
-      return { ...files, ca: authority.cert };
-    };
-    const [old, next] = [clientOf('old'), clientOf('next')];
-    // OpenSSL skips an expired certificate, and Node reports it.
-    writeFileSync(at('expired.ext'), 'basicConstraints=CA:TRUE\nsubjectKeyIdentifier=none\n');
-    const signer = ['-CA', authority.cert, '-CAkey', authority.key, '-extfile', at('expired.ext'), '-days', '0'];
-    const expired = new X509Certificate(
-      execFileSync('openssl', ['x509', '-req', '-in', at('between.csr'), ...signer], { stdio: 'pipe' }),
-    );
-    await eventually('the expiry', () => Date.now() > Date.parse(expired.validTo) + 1000);
-    const oldCa = new X509Certificate(readFileSync(at('old.crt')));
-    const mixed = { ...old, cert: at('mixed.crt') };
-    writeFileSync(mixed.cert, [new X509Certificate(readFileSync(old.cert)), expired, oldCa].join(''));
-    t.is(await answerTo(url, mixed), '2');
-    const session = connect(url, old);
-    t.is(await ask(session), '2');
-    revocations.revokeSerial(replacedCaSerial(toCertificateId(oldCa)));
-    revocations.write(crl);
-    await eventually('the end', () => session.destroyed);
-    t.deepEqual(await Promise.all([old, mixed, next].map((files) => answerTo(url, files))), ['', '', '2']);
-  },
-);
+for (const state of ['replaced', 'revoked'])
+  test.serial(
+    `a ${state} CA is rejected, also behind another certificate with its name, while its successor is accepted`,
+    async (t) => {
+      const { folder, authority, url, revocations, crl } = await open(t);
+      const at = (name: string): string => join(folder, name);
+      const clientOf = (name: string): TlsFiles => {
+        const ca = { cert: at(`${name}.crt`), key: at(`${name}.key`) };
+        issueAuthority(folder, authority, ca);
+        const files = issue(folder, ca, { name: `of-${name}` });
+        writeFileSync(files.cert, readFileSync(ca.cert), { flag: 'a' });
+        return { ...files, ca: authority.cert };
+      };
+      const [old, next] = [clientOf('old'), clientOf('next')];
+      // OpenSSL skips an expired certificate, and Node reports it.
+      writeFileSync(at('expired.ext'), 'basicConstraints=CA:TRUE\nsubjectKeyIdentifier=none\n');
+      const signer = ['-CA', authority.cert, '-CAkey', authority.key, '-extfile', at('expired.ext'), '-days', '0'];
+      const expired = new X509Certificate(
+        execFileSync('openssl', ['x509', '-req', '-in', at('between.csr'), ...signer], { stdio: 'pipe' }),
+      );
+      await eventually('the expiry', () => Date.now() > Date.parse(expired.validTo) + 1000);
+      const oldCa = new X509Certificate(readFileSync(at('old.crt')));
+      const mixed = { ...old, cert: at('mixed.crt') };
+      writeFileSync(mixed.cert, [new X509Certificate(readFileSync(old.cert)), expired, oldCa].join(''));
+      t.is(await answerTo(url, mixed), '2');
+      const session = connect(url, old);
+      t.is(await ask(session), '2');
+      revocations.revokeSerial(state === 'revoked' ? oldCa.serialNumber : replacedCaSerial(toCertificateId(oldCa)));
+      revocations.write(crl);
+      await eventually('the end', () => session.destroyed);
+      t.deepEqual(await Promise.all([old, mixed, next].map((files) => answerTo(url, files))), ['', '', '2']);
+    },
+  );
