@@ -20,7 +20,11 @@ async function installed(t: ExecutionContext): Promise<string> {
   const { stdout } = await run('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: top });
   const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--omit=dev'];
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  await run('npm', ['install', ...flags, join(folder, stdout.trim())], { cwd: folder });
+  const install = ['install', ...flags, join(folder, stdout.trim())];
+  // Set by .ci/isolated.
+  const network = process.env.QUORATE_REGISTRY_NETWORK;
+  if (network === undefined) await run('npm', install, { cwd: folder });
+  else await run('nsenter', [`--net=${network}`, 'npm', ...install], { cwd: folder });
   return folder;
 }
 
