@@ -1,4 +1,5 @@
 import { requireCa } from '../../artifacts/missing-ca.js';
+import { requireIssuable } from '../../certificates/plan-edits.js';
 import { WizardError } from '../../errors.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
@@ -44,7 +45,7 @@ export const addMember = (workspace: Workspace, wanted: NewMember, options: Memb
     await refuseUnfinishedRecovery(workspace, member.name);
     if (known === undefined) {
       // Refuses an invalid plan and an unfit host before the cluster changes.
-      await previewPlanEdit(dir, addMemberEdit(member));
+      await requireIssuable(dir, await previewPlanEdit(dir, addMemberEdit(member)));
       await runtime.driver.prepareMember(workspace, member, options.release ?? {});
     }
     return joinCluster(workspace, member, options);

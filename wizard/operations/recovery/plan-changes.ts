@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
+import { requireIssuable } from '../../certificates/plan-edits.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
 import {
   withJoiningMember,
@@ -85,6 +86,7 @@ export async function findAmendment(workspace: Workspace, replacements: MemberRe
   const awaited = await membersAwaitingRebuild(plan, dir);
   const all = new Map([...awaited.map((member) => [member.name, member] as const), ...replacements]);
   const target = await previewPlanEdit(dir, replacementEdit(all));
+  await requireIssuable(dir, target);
   const added = target.members.filter(({ name }) => !plan.members.some((member) => member.name === name));
   const moved = await findMovedHosts(workspace, replacements, target);
   const amended = new Map([...added, ...moved].map((member) => [member.name, member]));

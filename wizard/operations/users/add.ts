@@ -1,6 +1,7 @@
 import { ClusterError, withTimeout } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { requireCa } from '../../artifacts/missing-ca.js';
+import { requireIssuable } from '../../certificates/plan-edits.js';
 import { WizardError } from '../../errors.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
@@ -86,7 +87,7 @@ export async function revokeAccessOfReusedNames(
     before = plan;
     return edit(text, plan);
   };
-  await previewPlanEdit(options.dir, noting, invalidUserError);
+  await requireIssuable(options.dir, await previewPlanEdit(options.dir, noting, invalidUserError));
   if (before === undefined) return;
   await requireCa(before, options.dir);
   const names = users.map(({ name }) => name);

@@ -1,0 +1,32 @@
+// A line in the plan that the CA can't issue a certificate for would make every later `apply` fail.
+
+import { join } from 'node:path';
+import { authorityState, certificatesOf, permitsName } from '#pki';
+import { WizardError } from '../errors.js';
+import type { Plan } from '../plan/plan.js';
+import { pkiFolder } from '../workspace/layout.js';
+import { previewPlanEdit } from '../workspace/plan-store.js';
+import { findPlanConflicts } from './ca-checks.js';
+
+/**
+ * Call before a changed plan is written. Conflicts that the plan in DIR already has do not count.
+ * @throws WizardError `answer-refused`
+ */
+export async function requireIssuable(dir: string, next: Plan): Promise<void> {
+  const ca = await authorityState(join(dir, pkiFolder));
+  if (ca.state !== 'whole') return;
+  const conflicts = findPlanConflicts(next, dir, ca);
+  if (conflicts.length === 0) return;
+  const existing = findPlanConflicts(await previewPlanEdit(dir, (text) => text), dir, ca);
+  const added = conflicts.filter((conflict) => !existing.includes(conflict));
+  if (added.length > 0)
+    throw new WizardError('answer-refused', `${added.join('; ')}; nothing was changed`, {
+      hint: 'use addresses that the CA allows and user names without dots, or rotate to a CA without this limit: quorate cert rotate-ca --help',
+    });
+}
+
+/** True if DIR has no CA yet. */
+export async function isNameIssuable(dir: string, name: string): Promise<boolean> {
+  const ca = await authorityState(join(dir, pkiFolder));
+  return ca.state !== 'whole' || permitsName(certificatesOf(ca), name);
+}
