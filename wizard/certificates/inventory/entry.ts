@@ -50,6 +50,8 @@ export interface Observation {
 export interface InventoryEntry extends Observation {
   readonly standing: RenewalState | 'unknown';
   readonly dueAt: Date | undefined;
+  /** Whether it is due because of a rotation, and not because of its dates. */
+  readonly hasOldCa?: boolean;
 }
 
 export interface InventoryContext extends Pick<Session, 'dir' | 'now' | 'signal'> {
@@ -103,6 +105,7 @@ const remarks: Partial<Record<EntryKind, string>> = {
 export function describeEntry(entry: InventoryEntry): string {
   const { kind, name, where, certificate, standing, title = `the certificate of ${name} (${where})` } = entry;
   if (certificate === undefined) return `the expiry of ${title} is unknown: ${entry.reason}`;
+  if (entry.hasOldCa) return `${title} was issued by a CA that has been replaced`;
   const verb = standing === 'expired' ? 'expired' : 'expires';
   return `${title} ${verb} ${certificate.notAfter.toISOString()}${remarks[kind] ?? ''}`;
 }

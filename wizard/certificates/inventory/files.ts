@@ -106,7 +106,10 @@ export async function readFileEntries(
     return toEntry({ ...source, ...found, ...key, ...(member && { member }) }, now());
   };
   if (managed !== undefined)
-    return managed.map((each) => ({ ...entryOf(each, { certificate: each.certificate }), standing: each.standing }));
+    return managed.map(({ certificate, standing, ...each }) => {
+      const entry = entryOf(each, { certificate });
+      return { ...entry, standing, ...(entry.standing === 'current' && standing === 'due' && { hasOldCa: true }) };
+    });
   const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
   const { certificate: ca } = await readFile(dir, join(pkiFolder, authorityFiles.certificate));
   return mapConcurrent(await listCertificates(plan, dir), async (each): Promise<InventoryEntry> => {
@@ -115,6 +118,6 @@ export async function readFileEntries(
     if (found.certificate === undefined) return entry;
     if (revoked.has(found.certificate.serial)) return { ...entry, standing: 'revoked', reason: 'revoked' };
     const isDue = entry.standing === 'current' && ca !== undefined && isLeftBehind(entry.where, found.certificate, ca);
-    return isDue ? { ...entry, standing: 'due' } : entry;
+    return isDue ? { ...entry, standing: 'due', hasOldCa: true } : entry;
   });
 }

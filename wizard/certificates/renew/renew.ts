@@ -4,10 +4,12 @@ import { openIssuer } from '../../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Session } from '../../session.js';
 import { takeLock } from '../../workspace/lock.js';
 import type { ManagedCertificate } from './held.js';
+import { renewalDays } from './lifetime.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
   readonly held: readonly ManagedCertificate[];
@@ -34,10 +36,15 @@ export async function renewManagedCertificates(options: RenewOptions): Promise<r
   const run = new ArtifactRunContext({ dir, now, passphrases });
   try {
     const notes: string[] = [];
-    for (const [done, { name, artifact: planned }] of held.entries()) {
+    const renewals = await mapConcurrent(
+      held,
+      async (each) => ({ ...each, days: options.days ?? (await renewalDays(dir, each, now())) }),
+      1,
+    );
+    for (const [done, { name, artifact: planned, days }] of renewals.entries()) {
       if (signal.aborted) throw cancelled(done, held.length);
       progress(done, name);
-      const artifact = { ...planned, request: { ...planned.request, days: options.days ?? planned.request.days } };
+      const artifact = { ...planned, request: { ...planned.request, days } };
       if (newKey && artifact.kind === 'key-pair') notes.push(...(await withNewKey(run, artifact)));
       else notes.push(...(await handlerOf(artifact).take(run, 'renew')));
     }

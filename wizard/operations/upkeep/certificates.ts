@@ -2,10 +2,12 @@ import { join } from 'node:path';
 import { authorityState, type Certificate, earlyRenewalTime, PkiError } from '#pki';
 import { issuerFolderOf } from '../../artifacts/issuer.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { readSigningCa } from '../../certificates/ca.js';
 import { firstToExpire } from '../../certificates/inventory/files.js';
 import { collectInventory } from '../../certificates/inventory/inventory.js';
 import {
   filterDueForRenewal,
+  isLeftBehind,
   type ManagedCertificate,
   readManagedCertificates,
 } from '../../certificates/renew/held.js';
@@ -28,13 +30,15 @@ export const renewCertificates: UpkeepTask = async (job) => {
   const outgoing = servers === pkiFolder ? undefined : await readLimitingCa(dir, servers);
   await withLock(dir, { command: 'upkeep', signal }, async () => {
     const held = await readManagedCertificates(job.plan, dir, now());
+    const { certificate: ca } = await readSigningCa(dir);
     const early = held.filter(
       ({ standing, certificate }) => standing === 'current' && certificate && now() >= earlyRenewalTime(certificate),
     );
     for (const each of [...filterDueForRenewal(held), ...early]) {
       const issuer = (await issuerFolderOf(dir, each.artifact)) === pkiFolder ? signing : (outgoing ?? signing);
+      const hasOldCa = each.certificate !== undefined && isLeftBehind(each.artifact.path, each.certificate, ca);
       // Renewal can't extend a certificate that already expires with its CA.
-      if ((each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
+      if (hasOldCa || (each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
     }
     await renewPortalCa(job, signing.notAfter);
   });
