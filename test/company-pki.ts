@@ -9,6 +9,7 @@ interface CaOptions {
   /** In openssl's syntax; empty for none. */
   readonly constraints?: string;
   readonly pathLength?: number;
+  readonly days?: number;
   readonly serial?: number;
   readonly issuer?: string;
 }
@@ -52,7 +53,7 @@ export class CompanyPki {
   sign(
     csr: string,
     name: string,
-    { constraints = corpConstraints, pathLength = 1, serial, issuer = 'root' }: CaOptions = {},
+    { constraints = corpConstraints, pathLength = 1, days = 1825, serial, issuer = 'root' }: CaOptions = {},
   ): string {
     const extensions = [
       `basicConstraints=critical,CA:TRUE,pathlen:${pathLength}`,
@@ -62,7 +63,7 @@ export class CompanyPki {
     ];
     writeFileSync(this.path('ca.ext'), extensions.join('\n'));
     const signer = `-CA ${issuer}.crt -CAkey ${issuer}.key${serial === undefined ? '' : ` -set_serial ${serial}`}`;
-    this.openssl(`x509 -req -in ${csr} ${signer} -days 1825 -extfile ca.ext -out ${name}.crt`);
+    this.openssl(`x509 -req -in ${csr} ${signer} -days ${days} -extfile ca.ext -out ${name}.crt`);
     return this.path(`${name}.crt`);
   }
 }

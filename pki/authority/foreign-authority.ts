@@ -54,7 +54,11 @@ export function validateAuthorityChain({ certificates, key, now }: ForeignAuthor
     reasons.push(`${nameOf(certificate)} has no complete chain to a root; its issuer is ${certificate.issuer}`);
   }
   if (issuers !== undefined && reasons.length === 0) return { certificate, issuers };
-  const hint = 'the certificate needs CA:TRUE and keyCertSign; specify the root certificate with --root';
+  const hints = [
+    !keyMatchesCertificate(key, certificate) && 'use the certificate that was issued for this key',
+    issuers === undefined && '--root needs the certificates of that issuer and of all CAs above it',
+  ];
+  const hint = hints.filter(Boolean).join('; ') || 'ask for a valid certificate with CA:TRUE and keyCertSign';
   throw new PkiError('authority-refused', `this CA cannot be used: ${reasons.join('; ')}`, { reasons, hint });
 }
 

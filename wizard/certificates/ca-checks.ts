@@ -7,6 +7,7 @@ import {
   canSignAuthorities,
   certificatesOf,
   constraintFindings,
+  dayMs,
   findPeerDomain,
   fitToConstraints,
   haveSameKey,
@@ -48,7 +49,9 @@ export function findPlanConflicts(plan: Plan, dir: string, chain: AuthorityChain
   const findings = requests.flatMap((request) => constraintFindings(fitToConstraints(request, chain), chain));
   const conflicts = [...new Set(findings.map(({ reason }) => reason))];
   if (plan.portal !== undefined && !canSignAuthorities(chain))
-    conflicts.push("the plan has a portal, but the CA's path length allows no CA below it: it needs pathlen:1");
+    conflicts.push(
+      "the portal needs a CA of its own, but the CA's path length allows none below it: it needs pathlen:1",
+    );
   if (plan.pki.authority !== 'root' && chain.issuers.length === 0)
     conflicts.push(`the plan has pki.authority: ${plan.pki.authority}, but this is a root CA`);
   return conflicts;
@@ -130,6 +133,20 @@ export async function requireSuccessor(plan: Plan, dir: string, next: AuthorityC
       `it forbids ${peerName}, by which etcd members recognize each other`,
       `set pki.peerDomain to ${fitted.pki.peerDomain} in the plan, run ${runtimeFor(plan).texts.start}, then run the same command again`,
     );
+}
+
+/** Warns if the next CA expires before the present one, and before a certificate that it would issue. */
+export function earlyExpiryWarnings(
+  plan: Plan,
+  present: AuthorityChain,
+  next: AuthorityChain,
+  now: Date,
+): readonly string[] {
+  const expiryOf = (chain: AuthorityChain): number =>
+    Math.min(...certificatesOf(chain).map(({ notAfter }) => +notAfter));
+  if (expiryOf(next) >= Math.min(expiryOf(present), +now + plan.pki.certDays * dayMs)) return [];
+  const day = new Date(expiryOf(next)).toISOString().slice(0, 10);
+  return [`the new CA expires on ${day}, before the present one, and a rotation can't be undone`];
 }
 
 /** Warns if a rotation leaves a root that was created elsewhere. @param next undefined if Quorate creates it */

@@ -111,7 +111,7 @@ async function adaptPlanFile(dir: string, plan: Plan | undefined): Promise<reado
   const { peerDomain } = fitted.pki;
   if (fitted === plan || peerDomain === undefined) return notes;
   await editPlan(dir, (text) => withPeerDomain(text, peerDomain));
-  return [...notes, `set pki.peerDomain to ${peerDomain} in the plan, so that etcd members recognize each other`];
+  return [...notes, `the plan now has pki.peerDomain: ${peerDomain}, so that etcd members recognize each other`];
 }
 
 interface CaChecks {

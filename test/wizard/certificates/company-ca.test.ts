@@ -27,7 +27,7 @@ async function setUp(t: ExecutionContext, options: ClusterOptions = {}) {
 test('etcd members run under a name-constrained CA, and reject it after a rotation under the same root', async (t) => {
   const { cluster, pki, run, rotate, importCa } = await setUp(t, { engine: 'etcd' });
   pki.issue('first', { serial: 1 });
-  t.regex(await importCa(0, 'first'), /the CA forbids: localhost, ::1, m1\n.*set pki\.peerDomain to corp\.example/);
+  t.regex(await importCa(0, 'first'), /the CA forbids: localhost, ::1, m1\n.*now has pki\.peerDomain: corp\.example/);
   await run(0, 'apply');
   const old = copyKit(cluster, 'app');
   await run(0, 'cert', 'ca-install', pki.sign('first.csr', 'renewed'), '--root', pki.path('root.crt'));
@@ -55,7 +55,7 @@ test('constraints of a higher CA apply too, and a host then reaches its member w
   for (const expected of [
     /warning: "127\.0\.0\.1" is not allowed/,
     /warning: .*"ann\.lee"/,
-    /warning: the plan has a portal/,
+    /warning: the portal needs a CA/,
     /rules out the portal/,
   ])
     t.regex(output, expected);
@@ -93,14 +93,14 @@ test('a rotation rejects an unsuitable CA before it changes anything, and can be
   const below = pki.issue('below', { issuer: 'first' });
   appendFileSync(pki.path('below.crt'), readFileSync(pki.path('first.crt')));
   for (const [options, expected] of [
-    [pki.issue('short', { pathLength: 0 }), /the plan has a portal/],
+    [pki.issue('short', { pathLength: 0 }), /the portal needs a CA/],
     [pki.issue('narrow', { constraints: 'excluded;IP:127.0.0.0/255.0.0.0' }), /"127\.0\.0\.1" is not allowed/],
     [pki.issue('directory', { constraints: 'permitted;dirName:corp\n[corp]\nO=Corp' }), /require a directory name/],
     [pki.issue('twin', { serial: 7 }), /serial number of an earlier CA/],
     [below, /it is below the CA in pki/],
     [first, /same key/],
-    [next.slice(0, 4), /no complete chain/],
-    [next.with(3, pki.path('first.key')), /the key is not that of/],
+    [next.slice(0, 4), /no complete chain.*\nhint: --root needs/],
+    [next.with(3, pki.path('first.key')), /the key is not that of.*\nhint: use the certificate/],
   ] as const) {
     t.regex(await rotate(1, ...options, '--new-keys'), expected);
     t.false(existsSync(cluster.at('pki-next')) || existsSync(cluster.at('pki/leaked')));
@@ -230,4 +230,47 @@ test('init adapts an etcd plan to a CA that was imported before', async (t) => {
       certificateAt(cluster.at(file)).subjectAltName,
       'IP Address:127.0.0.1, DNS:peer.quorate.internal.corp.example',
     );
+});
+
+test("commands leave the plan unchanged if the CA can't issue what they would add", async (t) => {
+  const { cluster, pki, run, importCa } = await setUp(t);
+  pki.issue('first', { pathLength: 0 });
+  await importCa(0, 'first');
+  await run(0, 'apply');
+  await run(0, 'up', '-d');
+  const readPlan = () => readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  const before = readPlan();
+  for (const [command, expected] of [
+    ['invite ann --role writer', /needs pathlen:1; nothing was changed/],
+    ['invite ann.lee --role writer', /"ann\.lee".*\nhint: .*without dots/],
+    ['user add ann.lee --role writer', /"ann\.lee".*\nhint: .*without dots/],
+    ['member add m2 localhost:11001,11002 --yes', /"localhost" is not allowed/],
+  ] as const) {
+    t.regex(await run(1, ...command.split(' ')), expected);
+    t.is(readPlan(), before, command);
+  }
+  await run(0, 'cert', 'ca-install', pki.sign('first.csr', 'longer'), '--root', pki.path('root.crt'));
+  await run(0, 'apply');
+  await run(0, 'invite', 'ann', '--role', 'writer');
+  t.is(certificateAt(cluster.at('portal/server.crt')).subjectAltName, 'IP Address:127.0.0.1');
+});
+
+test('a single certificate follows a rotation to a short-lived CA, and gets its lifetime back afterwards', async (t) => {
+  const { cluster, pki, run, rotate, importCa } = await setUp(t);
+  pki.issue('first');
+  await importCa(0, 'first');
+  await run(0, 'apply');
+  await run(0, 'cert', 'issue', 'server', 'web.corp.example', '--days', '200');
+  const daysLeft = () =>
+    Math.round(
+      (Date.parse(certificateAt(cluster.at('issued/server/web.corp.example.crt')).validTo) - Date.now()) / 86_400_000,
+    );
+  t.regex(await rotate(2, ...pki.issue('short', { days: 5 })), /warning: the new CA expires on .* can't be undone/);
+  t.regex((await cluster.run(['doctor'])).stdout, /web\.corp\.example.* was issued by a CA that has been replaced/);
+  await cluster.run(['upkeep']);
+  t.is(daysLeft(), 5);
+  await rotate(0, '--finish');
+  await run(0, 'cert', 'ca-install', pki.sign('short.csr', 'longer'), '--root', pki.path('root.crt'));
+  await run(0, 'cert', 'renew', 'web.corp.example');
+  t.is(daysLeft(), 200);
 });

@@ -20,12 +20,13 @@ import {
   requireOtherTokenKey,
   type SuppliedCa,
 } from '../../certificates/ca.js';
-import { leavingRootWarnings, requireSuccessor } from '../../certificates/ca-checks.js';
+import { earlyExpiryWarnings, leavingRootWarnings, requireSuccessor } from '../../certificates/ca-checks.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { nextPkiFolder, requestedPkiFolder } from '../../workspace/layout.js';
 import { moveWithinDir } from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace/workspace.js';
 
 export interface NewAuthorityOptions {
   readonly plan: Plan;
@@ -65,7 +66,7 @@ async function prepareSupplied(
   const { plan, dir, now, confirmWarnings } = options;
   const chain = validateAuthorityChain({ certificates, key: authorityPublicKey(key), now: now() });
   await requireSuccessor(plan, dir, chain);
-  await confirmWarnings(await leavingRootWarnings(dir, await readSigningCa(dir), chain));
+  await confirmWarnings(await successorWarnings(options, chain));
   const passphrase = await inheritedPassphrase(options);
   return async () => {
     await importAuthority({ folder: join(dir, nextPkiFolder), certificates, key, passphrase, now: now() });
@@ -89,10 +90,7 @@ async function prepareRequested(options: NewAuthorityOptions, chain: AuthorityCh
   });
   await requireSuccessor(plan, dir, chain);
   const leak = `the key in ${requestedPkiFolder} is only safe if quorate cert ca-request ran after the leak`;
-  await confirmWarnings([
-    ...(await leavingRootWarnings(dir, await readSigningCa(dir), chain)),
-    ...(newKeys ? [leak] : []),
-  ]);
+  await confirmWarnings([...(await successorWarnings({ plan, dir, now }, chain)), ...(newKeys ? [leak] : [])]);
   return async () => {
     await moveWithinDir(dir, requestedPkiFolder, nextPkiFolder);
     return describeCa(chain);
@@ -136,4 +134,12 @@ function offlineRoot(): WizardError {
   return new WizardError('rotation', "the CA is signed by an offline root CA, so it can't be replaced automatically", {
     hint,
   });
+}
+
+async function successorWarnings(
+  { plan, dir, now }: Pick<Workspace, 'plan' | 'dir' | 'now'>,
+  next: AuthorityChain,
+): Promise<readonly string[]> {
+  const present = await readSigningCa(dir);
+  return [...(await leavingRootWarnings(dir, present, next)), ...earlyExpiryWarnings(plan, present, next, now())];
 }

@@ -33,9 +33,13 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
   const held = await readManagedCertificates(plan, dir, now());
   const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
   const users = kitUsersOf(plan).filter(({ name }) => !revoked.has(name));
-  const others = (await findUnreplacedCertificates(plan, dir, now())).map(
-    (entry) => `${entry.profile} ${quoteIfNeeded(ledgerEntryName(entry))}`,
-  );
+  const others = [
+    ...new Set(
+      (await findUnreplacedCertificates(plan, dir, now())).map(
+        (entry) => `${entry.profile} ${quoteIfNeeded(ledgerEntryName(entry))}`,
+      ),
+    ),
+  ];
   const reissue = 'issue these certificates again (quorate cert renew does it for those in issued/)';
   const oldKits =
     (await serverCaFolder(dir)) === pkiFolder
