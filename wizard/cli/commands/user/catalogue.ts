@@ -63,7 +63,7 @@ export const userCommands: CommandCatalogue = {
     arguments: { '<name>': 'user name' },
     options: jsonOption,
     examples: { 'quorate user show ann': 'roles, permissions and certificates of ann' },
-    load: async () => (await import('./list.js')).userShowCommand,
+    load: async () => (await import('./show.js')).userShowCommand,
   },
   'user renew': {
     summary: 'renew the certificate of a user, for the same key',

@@ -1,15 +1,11 @@
-import { dayMs, daysLeft, type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { dayMs, daysLeft, type Ledger, type LedgerEntry } from '#pki';
 import { type RoleReport, roleRemarks, type UserReport } from '../../../access/desired/report.js';
-import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
-import { formatPermissions } from '../../../access/words.js';
-import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { isAwaitingApproval, isPending } from '../../../portal/records/decisions.js';
 import type { InvitationWithId, IssuedCertificate } from '../../../portal/records/invitations.js';
-import { type PortalView, readPortalUsers, synchronizePortal } from '../../../portal/records/synchronize.js';
-import { formatTimestamp, pluralize, quoteIfNeeded } from '../../../shown.js';
+import { readPortalUsers } from '../../../portal/records/synchronize.js';
+import { pluralize, quoteIfNeeded } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';
@@ -68,7 +64,7 @@ export async function userListCommand(context: Context, given: Options): Promise
     );
 }
 
-interface ListedUser extends UserReport {
+export interface ListedUser extends UserReport {
   /** The roles that the user holds; the intended ones if the store could not be read. */
   readonly roles: readonly string[];
   readonly until: Readonly<Record<string, string>>;
@@ -77,7 +73,7 @@ interface ListedUser extends UserReport {
 }
 
 /** The users of the plan first, in its order. */
-function listedUsers(plan: Plan, users: readonly UserReport[]): readonly ListedUser[] {
+export function listedUsers(plan: Plan, users: readonly UserReport[]): readonly ListedUser[] {
   const planned = new Map(usersOf(plan).map((user, index) => [user.name, { ...user, index }]));
   const rank = ({ name }: UserReport): number => planned.get(name)?.index ?? planned.size;
   return users
@@ -103,7 +99,7 @@ function listedUsers(plan: Plan, users: readonly UserReport[]): readonly ListedU
 }
 
 /** @param isObserved false if the store could not be read, which the caller says once instead of marking every role */
-function rolesText(user: ListedUser, isObserved: boolean): string {
+export function rolesText(user: ListedUser, isObserved: boolean): string {
   const textOf = (grant: RoleReport): string => {
     const remarks = roleRemarks(user, isObserved ? grant : { ...grant, state: 'active' });
     return quoteIfNeeded(grant.role) + (remarks.length === 0 ? '' : ` (${remarks.join(', ')})`);
@@ -181,65 +177,4 @@ function expiringOf({ expiring }: Options, now: Date): string | undefined {
   if (!Number.isInteger(days) || days < 0 || days > daysMax)
     throw usageError(`--expiring ${String(expiring)}: must be a whole number from 0 to ${daysMax}`);
   return new Date(now.getTime() + days * dayMs).toISOString();
-}
-
-export async function userShowCommand(context: Context, given: Options): Promise<void> {
-  const { terminal, dir } = context;
-  const now = context.now();
-  const plan = await readPlan(context);
-  const view = await synchronizePortal(plan, dir, now);
-  const users = [String(given.name)];
-  const report = await reportUsers(plan, context, view.history, await observeStore(plan, context, { users }), users);
-  const user = listedUsers(plan, report.users)[0] ?? refuseUnknown(plan, view, String(given.name), context.flag);
-  const { name, roles, key, password, failingSince } = user;
-  const devices = view.devices.filter((each) => each.user === name);
-  const certificates = await withDirLedger({ dir }, (ledger) =>
-    [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
-      serial: entry.serial,
-      state: stateOf(entry, now),
-      validUntil: entry.notAfter,
-    })),
-  );
-  const may = formatPermissions(
-    effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name),
-  );
-  const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
-  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, store });
-  terminal.result(
-    `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,
-  );
-  for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
-  if (key === 'unknown') terminal.result('  not in the plan');
-  else terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
-  if (failingSince !== undefined)
-    terminal.result(`  the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
-  if (password) terminal.result('  can also sign in with a password');
-  for (const { id, name: device = 'unnamed', state, renewed } of devices)
-    terminal.result(
-      `  device ${quoteIfNeeded(device)} (${id.slice(0, 8)}): ${state}${renewed === undefined ? '' : `, renewed ${renewed}`}`,
-    );
-  // A device has a certificate for each renewal.
-  for (const { serial, state, validUntil } of certificates.filter(
-    (each) => devices.length === 0 || each.state === 'issued',
-  ))
-    terminal.result(`  certificate ${serial}: ${state === 'issued' ? 'valid' : state}, expires ${validUntil}`);
-  terminal.result(`  ${storeWords(store, user)}`);
-}
-
-/** @throws WizardError `answer-refused` */
-function refuseUnknown(plan: Plan, { history }: PortalView, name: string, flag: string): never {
-  if (!history.some(({ user }) => user === name)) requireUser(plan, name);
-  throw invalidAnswerError(
-    `${quoteIfNeeded(name)} is not a user any more`,
-    `quorate access history --events --user ${quoteShellIfNeeded(name)}${flag}`,
-  );
-}
-
-function storeWords(store: readonly string[] | 'not there' | { readonly unknown: string }, user: ListedUser): string {
-  if (store === 'not there') return 'store: missing, quorate access apply adds the user';
-  if ('unknown' in store) return `store: not checked, ${store.unknown}`;
-  const differs = ({ source, state }: RoleReport): boolean =>
-    state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
-  if (!user.grants.some(differs)) return 'store: up to date';
-  return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), quorate access apply corrects them`;
 }

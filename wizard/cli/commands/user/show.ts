@@ -1,0 +1,76 @@
+import { stateOf } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import type { RoleReport } from '../../../access/desired/report.js';
+import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
+import { formatPermissions } from '../../../access/words.js';
+import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
+import { observeStore, reportUsers } from '../../../operations/users/report.js';
+import type { Plan } from '../../../plan/plan.js';
+import { type PortalView, synchronizePortal } from '../../../portal/records/synchronize.js';
+import { formatTimestamp, quoteIfNeeded } from '../../../shown.js';
+import { withDirLedger } from '../../../workspace/authority.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+import { type ListedUser, listedUsers, rolesText } from './list.js';
+
+export async function userShowCommand(context: Context, given: Options): Promise<void> {
+  const { terminal, dir } = context;
+  const now = context.now();
+  const plan = await readPlan(context);
+  const view = await synchronizePortal(plan, dir, now);
+  const users = [String(given.name)];
+  const report = await reportUsers(plan, context, view.history, await observeStore(plan, context, { users }), users);
+  const user = listedUsers(plan, report.users)[0] ?? refuseUnknown(plan, view, String(given.name), context.flag);
+  const { name, roles, key, password, failingSince } = user;
+  const devices = view.devices.filter((each) => each.user === name);
+  const certificates = await withDirLedger({ dir }, (ledger) =>
+    [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
+      serial: entry.serial,
+      state: stateOf(entry, now),
+      validUntil: entry.notAfter,
+    })),
+  );
+  const may = formatPermissions(
+    effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name),
+  );
+  const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
+  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, store });
+  terminal.result(
+    `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,
+  );
+  for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
+  if (key === 'unknown') terminal.result('  not in the plan');
+  else terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
+  if (failingSince !== undefined)
+    terminal.result(`  the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
+  if (password) terminal.result('  can also sign in with a password');
+  for (const { id, name: device = 'unnamed', state, renewed } of devices)
+    terminal.result(
+      `  device ${quoteIfNeeded(device)} (${id.slice(0, 8)}): ${state}${renewed === undefined ? '' : `, renewed ${renewed}`}`,
+    );
+  // A device has a certificate for each renewal.
+  for (const { serial, state, validUntil } of certificates.filter(
+    (each) => devices.length === 0 || each.state === 'issued',
+  ))
+    terminal.result(`  certificate ${serial}: ${state === 'issued' ? 'valid' : state}, expires ${validUntil}`);
+  terminal.result(`  ${storeWords(store, user)}`);
+}
+
+/** @throws WizardError `answer-refused` */
+function refuseUnknown(plan: Plan, { history }: PortalView, name: string, flag: string): never {
+  if (!history.some(({ user }) => user === name)) requireUser(plan, name);
+  throw invalidAnswerError(
+    `${quoteIfNeeded(name)} is not a user any more`,
+    `quorate access history --events --user ${quoteShellIfNeeded(name)}${flag}`,
+  );
+}
+
+function storeWords(store: readonly string[] | 'not there' | { readonly unknown: string }, user: ListedUser): string {
+  if (store === 'not there') return 'store: missing, quorate access apply adds the user';
+  if ('unknown' in store) return `store: not checked, ${store.unknown}`;
+  const differs = ({ source, state }: RoleReport): boolean =>
+    state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
+  if (!user.grants.some(differs)) return 'store: up to date';
+  return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), quorate access apply corrects them`;
+}
