@@ -69,3 +69,8 @@ for (const engine of ['included', 'etcd'])
     `backups and the copy of DIR outlast a rotation: ${engine}`,
     `${engine} 3 portal: host-upkeep; rotate; pull; finish; stop-host m2; host-upkeep; old-copy deploy; lose-majority m3`,
   );
+replay(
+  'local',
+  'a user whom 0.1.0 pruned does not return with a restore',
+  'included 1 released: prune-user ann; upgrade; restore',
+);

@@ -1,5 +1,8 @@
+import { join } from 'node:path';
 import * as z from 'zod';
+import { listFolder } from '#pki';
 import { accessTypes } from '../plan/values.js';
+import { kitsFolder } from '../workspace/layout.js';
 import { StateSection } from '../workspace/state.js';
 import { mergePermissionsByRange } from './steps.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
@@ -36,9 +39,17 @@ export function mergeDeclared(before: UsersAndRoles, added: UsersAndRoles): User
   return { roles, users };
 }
 
+/** 0.1.0 kept no other record of a user whose line was deleted from the plan, and did not revoke their certificate. */
+async function usersOfRetiredKits(dir: string): Promise<UsersAndRoles> {
+  const kits = await listFolder(join(dir, 'retired', kitsFolder));
+  const names = kits.flatMap((kit) => /^(.+)-\d{8}T\d{6}Z$/.exec(kit)?.[1] ?? []);
+  return { roles: new Map(), users: new Map(names.map((name) => [name, []])) };
+}
+
 /** Adds what the plan declares to the history. @returns the whole history @throws WizardError `files-refused` */
 export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
   const withExpired = toUsersAndRoles(declared, new Date(0));
-  await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), withExpired)));
+  const added = mergeDeclared(withExpired, await usersOfRetiredKits(dir));
+  await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
   return fromSaved(await history.read(dir));
 }
