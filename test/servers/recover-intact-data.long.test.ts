@@ -62,6 +62,8 @@ for (const engine of engineNames) {
     await h2.run(
       `systemctl stop ${unit}; mount -o remount,size=$(df -k --output=used ${data} | tail -n 1 | tr -d ' ')k ${data}`,
     );
+    t.regex((await quorate('doctor')).stdout, /client port of m2: .*next: quorate recover --dry-run/s);
+    t.regex((await quorate('recover', '--dry-run')).stderr, /the data disk of m2 is full/);
     const { code, stderr } = await quorate('recover', '--yes');
     t.is(code, 1);
     t.regex(

@@ -15,7 +15,6 @@ import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
 import { collectInventory } from '../certificates/inventory/inventory.js';
 import { memberTlsEndpoints, parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import { endpointText } from '../certificates/verify/live.js';
-import type { VerificationResult } from '../certificates/verify/verify.js';
 import { verifyDir, withOptionalLedger } from '../certificates/verify/whole.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
@@ -58,6 +57,7 @@ import type { MemberStatusResponse } from './members.js';
 import { hashFindings, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
 import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 import { rotationFindings } from './rotation.js';
+import { servedFindings } from './served.js';
 
 const timeoutMs = 4_000;
 /** Users and roles are read one by one, and on etcd each read goes through Raft. */
@@ -110,7 +110,7 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
 async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
   const { dir, flag, now } = around;
   const found = await Promise.all([
-    asFarAsReadable(async () => toDoctorFindings(await servedOf(plan, around, undefined))),
+    asFarAsReadable(() => servedOf(plan, around, undefined)),
     asFarAsReadable(() =>
       examineOwn(plan, around, async (client, signal) =>
         accessDriftFindings(await observeAccess(client, plan, dir, signal)),
@@ -156,7 +156,7 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
       });
     const live = down ? examineStopped(plan, around) : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
-    return [...toDoctorFindings(ofFiles).map(markFixable), ...toDoctorFindings(ofServed), ...ofLive];
+    return [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive];
   });
 }
 
@@ -165,8 +165,9 @@ async function servedOf(
   plan: Plan,
   around: DoctorContext,
   register: LedgerLookup | undefined,
-): Promise<VerificationResult[]> {
-  const foreign = await runtimeFor(plan).driver.foreignMembers(around.dir);
+): Promise<DoctorFinding[]> {
+  const { driver } = runtimeFor(plan);
+  const foreign = await driver.foreignMembers(around.dir);
   const endpointsOf = (isForeign: boolean) =>
     memberTlsEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
   const [own, others] = await Promise.all([
@@ -176,12 +177,13 @@ async function servedOf(
   // Members may use a separate peer CA, as in k3s.
   const isPeerPort = (where: string): boolean =>
     plan.members.some(({ host, peerPort: port }) => endpointText({ host, port }) === where);
-  return [
+  const results = [
     ...own,
     ...others.map((each) =>
       isPeerPort(each.where) ? { ...each, findings: each.findings.filter((finding) => !isOfOtherCa(finding)) } : each,
     ),
   ];
+  return servedFindings(results, plan.members, await driver.isManaged(around.dir));
 }
 
 const isOfOtherCa = ({ code }: Finding): boolean => code === 'wrong-authority' || code === 'chain-incomplete';

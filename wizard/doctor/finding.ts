@@ -65,6 +65,7 @@ export function dedupeAndSortFindings(findings: readonly DoctorFinding[]): Docto
 
 /** Why each problem matters. Those of certificates are in #pki. */
 const ownReasons = {
+  unreachable: "the member is down, or this machine can't connect to it",
   'store-unreachable': 'members, users and roles were not checked',
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',

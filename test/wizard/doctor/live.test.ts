@@ -90,6 +90,12 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   process.kill(cluster.pid('m3') ?? 0, 'SIGKILL');
   const seenByOne = await cluster.run(byOneMember);
   t.regex(seenByOne.stdout, new RegExp(`error .*:${cluster.members[2]?.clientPort}: .*refused`));
+  const { stdout: oneDown } = await cluster.run(['doctor']);
+  t.regex(
+    oneDown,
+    /client port of m3: connection refused\n.*peer port of m3: .*\n.*\n +next: quorate recover --dry-run --dir /,
+  );
+  t.notRegex(oneDown + seenByOne.stdout, /certificate of m3|certificate cannot be checked/);
   process.kill(cluster.pid('m2') ?? 0, 'SIGKILL');
   const broken = short(await look(cluster));
   for (const port of [cluster.members[1]?.clientPort, cluster.members[2]?.peerPort])

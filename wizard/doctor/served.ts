@@ -1,0 +1,29 @@
+import { endpointText } from '../certificates/verify/live.js';
+import type { VerificationResult } from '../certificates/verify/verify.js';
+import type { Member } from '../plan/plan.js';
+import { type DoctorFinding, doctorErrorFinding, toDoctorFindings } from './finding.js';
+
+/**
+ * The findings of the TLS checks of members. A failed connection is reported for the port, not for its certificate.
+ * @param isManaged whether `quorate recover` can inspect the members' disks and logs
+ */
+export function servedFindings(
+  results: readonly VerificationResult[],
+  members: readonly Member[],
+  isManaged: boolean,
+): DoctorFinding[] {
+  const failures = results.flatMap(({ findings }) => findings.filter(({ code }) => code === 'unreachable'));
+  return results.flatMap((result) => {
+    const failure = failures.find(({ path }) => path === result.where);
+    const member = members.find((each) => [clientAddress(each), peerAddress(each)].includes(result.where));
+    if (failure === undefined || member === undefined) return toDoctorFindings([result]);
+    const port = result.where === clientAddress(member) ? 'client' : 'peer';
+    // A firewall may open the peer port to members only.
+    const isDown = failures.some(({ path }) => path === clientAddress(member));
+    const hint = isDown && isManaged ? 'quorate recover --dry-run' : undefined;
+    return doctorErrorFinding('unreachable', result.where, `${port} port of ${member.name}: ${failure.message}`, hint);
+  });
+}
+
+const clientAddress = ({ host, clientPort: port }: Member): string => endpointText({ host, port });
+const peerAddress = ({ host, peerPort: port }: Member): string => endpointText({ host, port });
