@@ -101,7 +101,8 @@ export function membershipFindings(
   const responding = voters.filter(({ id }) => answering.has(id)).length;
   const needed = quorumSize(voters.length);
   const found: DoctorFinding[] = [];
-  if (responding < needed && seen.length > 0 && (plan !== undefined || seen.length < asked))
+  const lacksVoters = responding < needed && seen.length > 0 && (plan !== undefined || seen.length < asked);
+  if (lacksVoters)
     found.push(
       doctorErrorFinding(
         'no-quorum',
@@ -133,8 +134,21 @@ export function membershipFindings(
       );
     found.push(...urlFindings(name, member, members, usesTls));
   }
-  return [...found, ...(plan === undefined ? [] : planFindings(members, plan))];
+  if (plan !== undefined) found.push(...planFindings(members, plan));
+  const lacksLeader = seen.length > 0 && seen.every(({ status }) => status.leader === 0n);
+  if (!lacksVoters && !lacksLeader) return found;
+  const otherwise = plan === undefined ? '' : ', or run quorate recover';
+  const hint = `membership changes need a quorum: start the missing members${otherwise}`;
+  return found.map((each) => (fixedByMembershipChange.includes(each.code) ? { ...each, hint } : each));
 }
+
+const fixedByMembershipChange: readonly DoctorFinding['code'][] = [
+  'even-voters',
+  'member-unstarted',
+  'learner-unstarted',
+  'is-learner',
+  'members-differ',
+];
 
 function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[], usesTls: boolean): DoctorFinding[] {
   const urls = [...member.clientUrls, ...member.peerUrls];

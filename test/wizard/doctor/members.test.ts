@@ -113,6 +113,23 @@ test('a lost quorum, an even number of voters, a learner and differences from th
   ]);
 });
 
+test('membership changes are suggested only while the cluster has a quorum', (t) => {
+  const plan = samplePlan('included', 'systemd', 3);
+  const members = [member(1), member(2), member(3, { name: '' }), member(4), member(5, { learner: true })];
+  const hints = (responses: readonly MemberStatusResponse[], known: typeof plan | undefined): string =>
+    membershipFindings(members, responses, known, true)
+      .map(({ code, hint }) => `${code}: ${hint}`)
+      .join('\n');
+  const leaderless = [seen(1, { leader: 0n as MemberStatus['leader'] })];
+  for (const responses of [leaderless, [seen(1)]]) {
+    t.notRegex(hints(responses, plan), /remove|promote|member add/);
+    t.regex(hints(responses, plan), /member-unstarted: .*quorate recover/);
+  }
+  t.notRegex(hints(leaderless, undefined), /remove|promote|quorate recover/);
+  t.regex(hints([seen(1), seen(2), seen(4)], plan), /etcdctl member remove 0*3/);
+  t.regex(hints([seen(1)], undefined), /etcdctl member remove 0*3/);
+});
+
 test('hashes are compared only between members with the same compacted revision', async (t) => {
   const { signal } = new AbortController();
   const all = [seen(1), seen(2)];
