@@ -113,9 +113,14 @@ judge('etcdctl').test('recover refuses a bad backup without touching the data, a
     t.not((await run(`recover --yes ${line}`)).code, 0, line);
   t.is(await done('kv get /app/a'), '/app/a\nnew\n');
 
+  const unconfirmed = async () => (await run(`recover --backup ${cluster.at('backups')}`)).stderr;
+  t.regex(await unconfirmed(), /the data of m1 \(revision \d+\) is newer than the backup.*--yes confirms it/s);
+
   await done('user remove app --yes');
   await done('down');
+  t.regex(await unconfirmed(), /the data of m1 may be newer than the backup.*without --backup.*--yes confirms it/s);
   rmSync(cluster.at('data'), { recursive: true });
+  t.notRegex(await unconfirmed(), /newer than the backup/);
   t.regex(await done('recover --yes'), /no member has usable data[\s\S]*all writes since that backup/);
   t.is(await done('kv get /app/a'), '/app/a\nold\n');
   t.is((await inKit(cluster.at('users/root'), 'root', 'etcdctl user list')).stdout, 'root\n');

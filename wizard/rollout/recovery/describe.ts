@@ -128,6 +128,29 @@ export const memberLines = (members: ObservedCluster['members']): readonly strin
     return known.length === 0 ? [] : [`  ${name}: ${known.join('; ')}`];
   });
 
+/** Names the members whose data a backup replaces. A restore does not download it, so only serving members have a revision. */
+export function newerDataWarnings(
+  steps: readonly RecoveryStep[],
+  { members, clusters, isRestoring }: ObservedCluster,
+): readonly string[] {
+  const loss = possibleLoss(steps);
+  if (loss.kind !== 'backup') return [];
+  const serving = clusters.flatMap((cluster) => cluster.serving);
+  if (serving.length > 0) {
+    const newer = serving.filter(({ revision }) => revision > loss.backup.revision);
+    const names = newer.map(({ name, revision }) => `${name} (revision ${revision})`);
+    return names.length === 0 ? [] : [`the data of ${names.join(', ')} is newer than the backup`];
+  }
+  const names = namesOf(members.filter(({ state }) => state === 'present'));
+  if (names.length === 0) return [];
+  // Even without --backup, an interrupted restore is finished, and the data of named members is given up.
+  const isGivenUp =
+    isRestoring ||
+    steps.some((step) => step.kind === 'update-plan' && names.some((name) => step.members.includes(name)));
+  const advice = isGivenUp ? '' : ': to continue from it, run quorate recover without --backup';
+  return [`the data of ${names.join(', ')} may be newer than the backup${advice}`];
+}
+
 /** What the operator has to know afterwards. */
 export const recoveryWarnings = (steps: readonly RecoveryStep[]): readonly string[] =>
   steps.flatMap((step) => {

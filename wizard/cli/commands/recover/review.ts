@@ -5,6 +5,7 @@ import type { RestoreResult } from '../../../operations/restore.js';
 import {
   describeLoss,
   memberLines,
+  newerDataWarnings,
   recoveryLines,
   recoveryWarnings,
   summarizeProblem,
@@ -16,7 +17,7 @@ export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): vo
   terminal.say(`problem: ${summarizeProblem(recovery, observed)}`);
   for (const line of [...memberLines(observed.members), ...recoveryLines(steps)]) terminal.say(line);
   terminal.say(`what may be lost: ${describeLoss(steps)}`);
-  for (const warning of recoveryWarnings(steps)) terminal.warn(warning);
+  for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(steps)]) terminal.warn(warning);
 }
 
 export function sayRevision(
