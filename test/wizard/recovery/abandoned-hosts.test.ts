@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { revokeMemberKeys } from '../../../wizard/operations/recovery/plan-changes.js';
 import { recordAbandonedHosts } from '../../../wizard/workspace/abandoned-hosts.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
@@ -12,7 +12,8 @@ import { judge } from '../../judges.js';
 import { runHere } from '../cli/commands/quorate.js';
 import { prepared } from '../run/prepared.js';
 
-test('a repeated recovery spares the peer certificate of an abandoned host, until the host is used again', async (t) => {
+/** Replaces the keys of m2 as a recovery does. `before` has the member on its old host, and `after` on another. */
+async function abandonHost(t: ExecutionContext) {
   const { cluster, done } = await prepared(t, { count: 2 });
   const { dir } = cluster;
   const now = (): Date => new Date();
@@ -22,7 +23,7 @@ test('a repeated recovery spares the peer certificate of an abandoned host, unti
       { ...session, say: () => {}, progress: () => {}, confirm: async () => true },
       await previewPlanEdit(dir, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
     );
-  const [before, after] = [await open('127.0.0.1'), await open('127.0.0.2')];
+  const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];
   const { serialNumber } = new X509Certificate(readFileSync(cluster.at(`${memberFolder('m2')}/peer.crt`)));
 
   const spared = await revokeMemberKeys(before, ['m2'], ['m2']);
@@ -32,6 +33,21 @@ test('a repeated recovery spares the peer certificate of an abandoned host, unti
   );
   await recordAbandonedHosts(dir, before.plan.members.slice(1), spared, now());
   await done('apply --yes');
+  return { cluster, done, before, after, spared, serialNumber };
+}
+
+test('removing the successor of an abandoned host spares the old peer certificate', async (t) => {
+  const { cluster, done, serialNumber } = await abandonHost(t);
+  await done('up --detach');
+  const { stdout, stderr } = await cluster.run(['member', 'remove', 'm2', '--yes', '--json']);
+  const { revoked } = JSON.parse(stdout);
+  t.false(revoked.includes(serialNumber.toLowerCase()));
+  t.is(revoked.length, 2);
+  t.regex(stderr, /old peer certificates of m2 stay valid/);
+});
+
+test('a repeated recovery spares the peer certificate of an abandoned host, until the host is used again', async (t) => {
+  const { before, after, spared } = await abandonHost(t);
   for (const attempt of ['second', 'third']) t.deepEqual(await revokeMemberKeys(after, ['m2'], []), spared, attempt);
   t.deepEqual(await revokeMemberKeys(before, ['m2'], []), []);
 });

@@ -1,11 +1,8 @@
 import type { MemberInfo } from '#cluster';
-import { type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { hostAdminUri } from '../../artifacts/members.js';
-import { revokeInAllCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors/errors.js';
 import { withoutMember } from '../../plan/edit-text.js';
 import { requireRemovablePod } from '../../plan/kubernetes-checks.js';
-import { type Member, type Plan, rootUserAndRole } from '../../plan/plan.js';
+import type { Member, Plan } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
 import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../store/membership.js';
 import { forgetAdoptedMember } from '../../workspace/adoption.js';
@@ -14,6 +11,7 @@ import type { Workspace } from '../../workspace/workspace.js';
 import { startCluster } from '../up.js';
 import type { MembershipOptions } from './add.js';
 import { withMembershipLock } from './add.js';
+import { revokeMemberCertificates } from './revoke.js';
 import { compareMemberLists } from './unplanned.js';
 
 /** The result of taking a member out of the cluster. */
@@ -26,16 +24,6 @@ export interface Eviction {
 
 export interface MemberRemoval extends Eviction {
   readonly plan: Plan;
-}
-
-/** The valid certificates of the member. */
-export function memberLedgerEntries(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {
-  const profiles = ['server', 'peer'];
-  const own = [...ledger.select({ now, subject: name })].filter(({ profile }) => profiles.includes(profile));
-  const ofHost = [...ledger.select({ now, subject: rootUserAndRole })].filter(({ names }) =>
-    names.includes(hostAdminUri(name)),
-  );
-  return [...own, ...ofHost].filter((entry) => stateOf(entry, now) === 'issued');
 }
 
 /** Finds a member that never started by its address, because the cluster doesn't know its name yet. */
@@ -71,10 +59,7 @@ async function decommissionMember(workspace: Workspace, name: string): Promise<M
     await previewPlanEdit(dir, edit);
   }
   const wasLive = await removeFromCluster(workspace, name, plan.members);
-  const now = workspace.now();
-  const { result: revoked } = await revokeInAllCas({ ...workspace, now }, (ledger) =>
-    memberLedgerEntries(ledger, name, now),
-  );
+  const { revoked } = await revokeMemberCertificates(workspace, [name]);
   const data = await runtime.driver.stopRemoved(workspace, name);
   await forgetAdoptedMember(dir, name);
   const member = plan.members.find((each) => each.name === name);

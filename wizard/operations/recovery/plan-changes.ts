@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { type LedgerEntry, pathExists } from '#pki';
 import { requireIssuable } from '../../certificates/plan-edits.js';
-import { revokeInAllCas } from '../../certificates/revoking.js';
 import {
   withJoiningMember,
   withMember,
@@ -14,13 +13,12 @@ import {
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import type { Fate } from '../../rollout/recovery/model.js';
 import { acceptsConnections } from '../../store/health.js';
-import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../workspace/layout.js';
 import { type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { membersAwaitingRebuild, rebuildStateSection } from '../../workspace/rebuild-record.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
-import { memberLedgerEntries } from '../members/remove.js';
+import { revokeMemberCertificates } from '../members/revoke.js';
 import { inspectMembers } from './observer.js';
 
 /** By name: the member that takes its place, or undefined if none does. */
@@ -129,21 +127,8 @@ export async function revokeMemberKeys(
   // In this order, so that an interrupted command leaves no revoked certificate to be installed.
   for (const name of names)
     for (const file of keyPairFiles) await moveToRetired(workspace.dir, join(memberFolder(name), file), now);
-  const sparedEarlier = await readSparedSerials(workspace.plan, workspace.dir, now);
-  const isSpared = ({ profile, subject, serial }: LedgerEntry): boolean =>
-    (profile === 'peer' && notified.includes(subject)) || sparedEarlier.includes(serial);
-  const spared: LedgerEntry[] = [];
-  const { result } = await revokeInAllCas({ ...workspace, now }, (ledger) => {
-    const entries = names.flatMap((name) => memberLedgerEntries(ledger, name, now));
-    spared.push(...entries.filter(isSpared));
-    return entries.filter((entry) => !isSpared(entry));
-  });
-  if (spared.length > 0) {
-    const owners = names.filter((name) => spared.some(({ subject }) => subject === name));
-    const serials = spared.map(({ serial }) => serial);
-    workspace.say(`the old peer certificates of ${owners.join(', ')} stay valid: ${serials.join(', ')}`);
-  }
-  if (result.length > 0) workspace.say(`revoked ${result.join(', ')}`);
+  const { revoked, spared } = await revokeMemberCertificates(workspace, names, notified);
+  if (revoked.length > 0) workspace.say(`revoked ${revoked.join(', ')}`);
   return spared;
 }
 

@@ -1,0 +1,46 @@
+// Revokes the certificates of members that are removed or replaced.
+
+import { type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { hostAdminUri } from '../../artifacts/members.js';
+import { revokeInAllCas } from '../../certificates/revoking.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+function validCertificates(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {
+  const profiles = ['server', 'peer'];
+  const own = [...ledger.select({ now, subject: name })].filter(({ profile }) => profiles.includes(profile));
+  const ofHost = [...ledger.select({ now, subject: rootUserAndRole })].filter(({ names }) =>
+    names.includes(hostAdminUri(name)),
+  );
+  return [...own, ...ofHost].filter((entry) => stateOf(entry, now) === 'issued');
+}
+
+/**
+ * Spares the peer certificates of abandoned hosts. Without them, hosts that return can't learn of their removal, and
+ * may form a second cluster.
+ * @param abandoned the members that are being abandoned now; earlier ones are recorded in DIR
+ */
+export async function revokeMemberCertificates(
+  workspace: Workspace,
+  names: readonly string[],
+  abandoned: readonly string[] = [],
+): Promise<{ readonly revoked: readonly string[]; readonly spared: readonly LedgerEntry[] }> {
+  const now = workspace.now();
+  const sparedEarlier = await readSparedSerials(workspace.plan, workspace.dir, now);
+  const isSpared = ({ profile, subject, serial }: LedgerEntry): boolean =>
+    (profile === 'peer' && abandoned.includes(subject)) || sparedEarlier.includes(serial);
+  const spared: LedgerEntry[] = [];
+  const { result: revoked } = await revokeInAllCas({ ...workspace, now }, (ledger) => {
+    const entries = names.flatMap((name) => validCertificates(ledger, name, now));
+    spared.push(...entries.filter(isSpared));
+    return entries.filter((entry) => !isSpared(entry));
+  });
+  if (spared.length > 0) {
+    const owners = names.filter((name) => spared.some(({ subject }) => subject === name));
+    const serials = spared.map(({ serial }) => serial);
+    workspace.say(`the old peer certificates of ${owners.join(', ')} stay valid: ${serials.join(', ')}`);
+    workspace.say('revoke them with quorate cert revoke once the abandoned hosts are wiped');
+  }
+  return { revoked, spared };
+}
