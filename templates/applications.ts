@@ -14,12 +14,11 @@ export interface ApplicationConnection {
 const addressesOf = (endpoints: readonly string[]): string[] => endpoints.map((url) => url.replace('https://', ''));
 const toYaml = (value: object): string => stringify(value, { version: '1.1', lineWidth: 0 });
 
-/** For patroni.yml. Without `use_proxies`, Patroni requests the member list before it authenticates. */
+/** For patroni.yml. Omits `use_proxies`, with which Patroni can't start while the first host is down. */
 export const patroniSettings = ({ endpoints, ca, certificate, key }: ApplicationConnection, username: string): string =>
   toYaml({
     etcd3: {
       hosts: addressesOf(endpoints),
-      use_proxies: true,
       protocol: 'https',
       cacert: ca,
       cert: certificate,

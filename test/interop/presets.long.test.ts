@@ -3,6 +3,8 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { parse } from 'yaml';
+import { patroniSettings } from '#templates';
 import { judge } from '../judges.js';
 import { freePort } from '../ports.js';
 import { startProgram } from '../programs.js';
@@ -75,52 +77,54 @@ for (const engine of ['included', 'etcd'] as const) {
     await nothingDenied();
   });
 
-  needs('patroni', 'pg_ctlcluster', 'setpriv', 'curl').serial(
-    `${engine}: Patroni elects a leader and starts PostgreSQL`,
-    async (t) => {
-      const { cluster, folder, kit, root, address, nothingDenied } = await withPreset(
-        t,
-        engine,
-        'patroni',
-        '--password',
-      );
-      await done(t, cluster, 'cert', 'issue', 'proxy-client', 'gateway');
-      cpSync(cluster.at('issued/proxy-client'), folder, { recursive: true });
-      cpSync(join(kit, 'ca.crt'), join(folder, 'ca.crt'));
-      const [api, port] = [`127.0.0.1:${await freePort()}`, await freePort()];
-      const password = readFileSync(join(kit, 'it.password'), 'utf8').trim();
-      const tls = {
-        protocol: 'https',
-        cacert: `${folder}/ca.crt`,
-        cert: `${folder}/gateway.crt`,
-        key: `${folder}/gateway.key`,
-      };
-      const settings = {
-        scope: 'db',
-        name: 'one',
-        restapi: { listen: api, connect_address: api },
-        etcd3: { hosts: [address], use_proxies: true, ...tls, username: 'it', password },
-        bootstrap: { dcs: { loop_wait: 2 } },
-        postgresql: {
-          listen: `127.0.0.1:${port}`,
-          data_dir: `${folder}/data`,
-          pgpass: `${folder}/pgpass`,
-          bin_dir: `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql')[0]}/bin`,
-          parameters: { unix_socket_directories: folder },
-          authentication: { superuser: { username: 'postgres' }, replication: { username: 'replica' } },
-        },
-      };
-      writeFileSync(join(folder, 'patroni.yml'), JSON.stringify(settings));
-      // PostgreSQL refuses to run as root.
-      await shell(`chown -R nobody ${folder}`);
-      const asNobody =
-        process.geteuid?.() === 0 ? ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'] : [];
-      startProgram(t, [...asNobody, 'env', `--chdir=${folder}`, 'patroni', 'patroni.yml']);
-      await prints(`curl -s -o /dev/null -w '%{http_code}' http://${api}/leader`, /^200$/);
-      t.is(Buffer.from((await root.get('/service/db/leader'))?.value ?? '').toString(), 'one');
-      await nothingDenied();
-    },
-  );
+  for (const [program, situation] of [
+    ['patroni', 'with use_proxies'],
+    ['patroni-4', 'while its first host is down'],
+  ] as const)
+    needs(program, 'pg_ctlcluster', 'setpriv', 'curl').serial(
+      `${engine}: ${program} elects a leader and starts PostgreSQL ${situation}`,
+      async (t) => {
+        const { cluster, folder, kit, root, address, nothingDenied } = await withPreset(
+          t,
+          engine,
+          'patroni',
+          '--password',
+        );
+        await done(t, cluster, 'cert', 'issue', 'proxy-client', 'gateway');
+        cpSync(cluster.at('issued/proxy-client'), folder, { recursive: true });
+        cpSync(join(kit, 'ca.crt'), join(folder, 'ca.crt'));
+        const [api, port] = [`127.0.0.1:${await freePort()}`, await freePort()];
+        const password = readFileSync(join(kit, 'it.password'), 'utf8').trim();
+        const usesProxies = program === 'patroni';
+        const hosts = usesProxies ? [address] : [`127.0.0.1:${await freePort()}`, address];
+        const files = { ca: `${folder}/ca.crt`, certificate: `${folder}/gateway.crt`, key: `${folder}/gateway.key` };
+        const { etcd3 } = parse(patroniSettings({ ...files, endpoints: hosts.map((host) => `https://${host}`) }, 'it'));
+        const settings = {
+          scope: 'db',
+          name: 'one',
+          restapi: { listen: api, connect_address: api },
+          etcd3: { ...etcd3, password, ...(usesProxies && { use_proxies: true }) },
+          bootstrap: { dcs: { loop_wait: 2 } },
+          postgresql: {
+            listen: `127.0.0.1:${port}`,
+            data_dir: `${folder}/data`,
+            pgpass: `${folder}/pgpass`,
+            bin_dir: `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql')[0]}/bin`,
+            parameters: { unix_socket_directories: folder },
+            authentication: { superuser: { username: 'postgres' }, replication: { username: 'replica' } },
+          },
+        };
+        writeFileSync(join(folder, 'patroni.yml'), JSON.stringify(settings));
+        // PostgreSQL refuses to run as root.
+        await shell(`chown -R nobody ${folder}`);
+        const asNobody =
+          process.geteuid?.() === 0 ? ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'] : [];
+        startProgram(t, [...asNobody, 'env', `--chdir=${folder}`, program, 'patroni.yml']);
+        await prints(`curl -s -o /dev/null -w '%{http_code}' http://${api}/leader`, /^200$/);
+        t.is(Buffer.from((await root.get('/service/db/leader'))?.value ?? '').toString(), 'one');
+        await nothingDenied();
+      },
+    );
 }
 
 // CoreDNS 1.8.4 has etcd's client 3.5.0, which sends an invalid :authority.

@@ -65,7 +65,9 @@ export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan):
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
   terminal.checklist('Update the clients', [
     ...(applicationOf(plan) === 'patroni'
-      ? ["update etcd3.hosts in every patroni.yml now: Patroni can't start unless the first host is a running member"]
+      ? [
+          "update etcd3.hosts in every patroni.yml; with use_proxies, Patroni can't start unless the first host is a running member",
+        ]
       : []),
     ...sendKitsHint(kitUsersOf(plan)),
     ...(await kitRenewalHints(plan, dir, 'the new endpoints')),

@@ -68,9 +68,9 @@ async function printApplicationSettings(
     terminal.next('save these settings, and see how to copy the certificates', `quorate kubeadm${flag} > kubeadm.yaml`);
   if (!usesGateway) return;
   terminal.say(`PASSWORD is in ${join(dir, kitFiles(user).password)}`);
-  if (name === 'patroni' && plan.members.length > 1)
+  if (name === 'patroni')
     terminal.warn(
-      "Patroni can't start while the first of these hosts is down. Put a different one first on each node, or a DNS name for all members: see docs/applications.md",
+      'these settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up (see docs/applications.md)',
     );
   if (!(await pathExists(join(dir, gatewayFile(user, '.crt')))))
     terminal.next('create that certificate', `quorate cert issue ${gatewayProfile} ${gatewayName(user)}${flag}`);
