@@ -1,12 +1,15 @@
 import { execFile } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
+import { memberFolder } from '../../../wizard/workspace/layout.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../run/cluster.js';
+import { prepared } from '../run/prepared.js';
 
 function etcdctlOf(cluster: TestCluster) {
   const kit = (end: string): string => cluster.at(`users/root/${end}`);
@@ -138,4 +141,16 @@ test('member commands reject invalid arguments before they change the plan or th
   t.is(readFileSync(cluster.at('quorate.yaml'), 'utf8'), before);
   const { members } = JSON.parse((await cluster.run(['member', 'list', '--json'])).stdout) as { members: unknown[] };
   t.is(members.length, 1);
+});
+
+test('a member on a new host keeps only the addresses that other members have too', async (t) => {
+  t.timeout(120_000);
+  const { cluster, done } = await prepared(t, { count: 3 });
+  cluster.writePlan((text) => text.replace(/name: (m\d), /g, '$&addresses: [$1.example.org, etcd.example.org], '));
+  await done('apply');
+  await done('up --detach');
+  await done(`member replace m3 localhost:${await freePort()},${await freePort()} --yes`);
+  const certificate = new X509Certificate(readFileSync(cluster.at(`${memberFolder('m3')}/server.crt`)));
+  t.truthy(certificate.checkHost('etcd.example.org'));
+  t.falsy(certificate.checkHost('m3.example.org'));
 });

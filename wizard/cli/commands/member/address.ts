@@ -42,7 +42,7 @@ export async function readReplacement(
       `members: ${names}; if it was already removed, add its address`,
     );
   }
-  const typed = isLogin(address)
+  const typed: NewMember = isLogin(address)
     ? await memberOnServer(context, plan, name, address)
     : parseMemberLine(`${name} ${address}`);
   if (existing?.host === typed.host) return { ...existing, ...typed };
@@ -50,7 +50,11 @@ export async function readReplacement(
   const { keyType, dataDir, settings, ssh } = existing ?? {};
   const [, user] = /^(?:ssh:\/\/)?(.+)@/.exec(ssh ?? '') ?? [];
   const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
-  return { addresses: [], ...kept, ...(user && { ssh: `${user}@${typed.host}` }), ...typed };
+  // An address that other members have too belongs to the cluster, like that of a load balancer.
+  const ofOthers = plan.members.flatMap((each) => (each === existing ? [] : each.addresses));
+  const shared = existing?.addresses.filter((each) => ofOthers.includes(each)) ?? [];
+  const addresses = [...new Set([...(typed.addresses ?? []), ...shared])];
+  return { ...kept, ...(user && { ssh: `${user}@${typed.host}` }), ...typed, addresses };
 }
 
 /** @throws WizardError `answer-refused` */
