@@ -1,7 +1,8 @@
-import { chmodSync, chownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
 import { checkRootJobDir, checkRootJobInput } from '../../../wizard/operations/upkeep/root-job.js';
+import { runReloadCommand, saveReloadCommand } from '../../../wizard/portal/client/renew.js';
 import { asRoot } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { temporaryFolder } from '../apply/folder.js';
@@ -45,4 +46,17 @@ test('root schedules no upkeep with a plan or passphrase file that another user 
   chownSync(cluster.dir, nobody, 0);
   t.is(await checkRootJobDir(cluster.dir), undefined, 'the job runs as the owner');
   t.truthy(await checkRootJobInput(cluster.at('passphrase')));
+});
+
+test('root runs no reload command that another user can change', async (t) => {
+  const kit = temporaryFolder(t);
+  await saveReloadCommand(kit, 'touch reloaded');
+  for (const path of [kit, join(kit, 'on-renew.sh')]) {
+    chownSync(path, nobody, 0);
+    await t.throwsAsync(runReloadCommand(kit), { message: /another user can change/ });
+    chownSync(path, 0, 0);
+  }
+  t.false(existsSync(join(kit, 'reloaded')));
+  await runReloadCommand(kit);
+  t.true(existsSync(join(kit, 'reloaded')));
 });

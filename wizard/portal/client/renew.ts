@@ -20,6 +20,7 @@ import {
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { findUserWritablePath } from '../../operations/upkeep/root-job.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
 import { type PortalAddress, parsePortalAddress, portalLink } from '../contact.js';
 import { renewalScripts } from '../kit.js';
@@ -148,6 +149,13 @@ export const saveReloadCommand = (folder: string, command: string): Promise<void
 export async function runReloadCommand(folder: string): Promise<void> {
   const file = reloadFileIn(folder);
   if (!(await pathExists(file))) return;
+  const writable = process.geteuid?.() === 0 ? await findUserWritablePath([file]) : undefined;
+  if (writable !== undefined)
+    throw new WizardError(
+      'unverified',
+      `the kit was renewed, but its reload command was not run as root, because another user can change ${writable}`,
+      { hint: "renew as the kit's owner, or allow only root to write there" },
+    );
   const [shell, ...args] = isWindows ? (['cmd.exe', '/d', '/c', '.\\on-renew.cmd'] as const) : (['sh', file] as const);
   const [code] = await once(
     spawn(shell, args, { cwd: folder, stdio: ['ignore', 'inherit', 'inherit'], timeout: reloadTimeoutMs }),
