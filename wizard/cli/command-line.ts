@@ -69,6 +69,15 @@ function parent(program: Parser, words: readonly string[]): Parser {
 const addExamples = (parser: Parser, command: CliCommand, { terminal }: Invocation): Parser =>
   parser.addHelpText('after', () => examplesText(command, terminal.columns));
 
+function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
+  for (const option of parser.options.filter(({ required, variadic }) => required && !variadic)) {
+    const values = new Set<string>();
+    parser.on(`option:${option.name()}`, (value: string) => {
+      if (values.add(value).size === 2) terminal.warn(`${option.long} takes one value; only the last one is used`);
+    });
+  }
+}
+
 function addCommand(
   program: Parser,
   command: ParsedCommand,
@@ -85,6 +94,7 @@ function addCommand(
   // Scripts pass --yes to every command, so commands without a confirmation accept it too.
   const hasYes = parser.options.some(({ long }) => long === '--yes');
   if (!hasYes) parser.addOption(new Option('-y, --yes').hideHelp());
+  warnOfRepeatedOptions(parser, invocation);
   parser.action(async () => {
     // After an option, a mistyped command would be taken for a host of `init`.
     if (command.isDefault && program.args[0] !== command.name && parser.args.length > 0)

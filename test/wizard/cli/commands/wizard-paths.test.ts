@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import test from 'ava';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { main, quorate, runHere } from './quorate.js';
@@ -214,4 +215,18 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
   await take('the command', /ended with 0/);
   end();
   t.true(existsSync(join(dir, 'users/bob/bob.crt')));
+});
+
+test('an option that takes one value warns if it is given several', async (t) => {
+  const { stderr } = await runHere([
+    'init',
+    '--for',
+    'patroni',
+    '--for',
+    'postgres',
+    '--yes',
+    '--dir',
+    temporaryFolder(t),
+  ]);
+  t.regex(stderr, /--for takes one value; only the last one is used/);
 });
