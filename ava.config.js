@@ -60,7 +60,7 @@ const secondsOf = (file) => durations[testName(file)] ?? 0;
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
   files: suites[TESTS],
-  require: [['./dist/test/worker.js', { interop: interopPrefixes }]],
+  require: [['./dist/test/worker.js', { interop: [...interopPrefixes, 'lifecycle/regressions', 'lifecycle/search'] }]],
   // Commands for a StatefulSet must not query the developer's own cluster.
   environmentVariables: { KUBECONFIG: '/dev/null' },
   sortTestFiles: (a, b) => secondsOf(b) - secondsOf(a),
