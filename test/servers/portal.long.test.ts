@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { engineNames } from '../../wizard/plan/values.js';
 import { until } from '../interop/until.js';
-import { adminOf, programOf } from './quorate.js';
+import { adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 for (const engine of engineNames)
@@ -46,3 +46,53 @@ for (const engine of engineNames)
     t.is(await h2.run('systemctl is-active quorate-portal || true'), 'inactive\n');
     t.regex(await done('deploy'), /m2 \(10\.78\.0\.12\): up to date\n/);
   });
+
+// Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's settings.
+onServers.serial('apply uploads the roles of groups to the portal, and no other change', async (t) => {
+  t.timeout(600_000);
+  const booted = await bootServers(t, 1);
+  const [h1] = booted.servers;
+  const { dir, quorate, done } = await adminIn(t, booted);
+  const plan = join(dir, 'quorate.yaml');
+  await writeFile(
+    plan,
+    `version: 1
+cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig}, user: admin } }
+members: [{ name: m1, host: ${h1.address}, settings: { snapshot-count: 10000 } }]
+access:
+  roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
+portal:
+  host: ${h1.address}
+  signIn: { issuer: 'https://${h1.address}:9443', clientId: first, roles: { dev: [root] } }
+`,
+  );
+  const edit = async (from: string, to: string) => writeFile(plan, (await readFile(plan, 'utf8')).replace(from, to));
+  const onHost = async () => JSON.parse(await h1.run('cat /etc/quorate/portal/portal.json')).signIn;
+  const member = () => h1.run('systemctl show -p InvocationID quorate && cat /etc/quorate/member.env');
+  const outdated = /still uses the previous portal\.signIn/;
+  await done('deploy', '--yes');
+  const { stdout, stderr } = await quorate('status');
+  t.regex(stdout + stderr, /set portal\.member to m1/);
+  await edit('portal:', 'portal:\n  member: m1');
+  await done('deploy', '--yes');
+  const before = await member();
+
+  await edit('[root]', '[writer]');
+  await edit('10000', '20000');
+  t.regex(await done('apply'), outdated);
+  await done('deploy', '--certificates', '--yes');
+  t.deepEqual((await onHost()).roles, { dev: ['root'] });
+  const said = await done('apply', '--yes');
+  t.regex(said, /uploaded the roles of groups to the portal on m1/);
+  t.notRegex(said, outdated);
+  t.deepEqual((await onHost()).roles, { dev: ['writer'] });
+  t.is(await member(), before);
+
+  await edit('clientId: first', 'clientId: second');
+  t.regex(await done('apply', '--yes'), outdated);
+  t.is((await onHost()).clientId, 'first');
+  t.notRegex(await done('deploy', '--yes'), outdated);
+  await edit('dev:', 'ops:');
+  t.notRegex(await done('deploy', '--yes'), outdated);
+  t.deepEqual((await onHost()).roles, { ops: ['writer'] });
+});

@@ -6,8 +6,10 @@ import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';
 import type { DataFacts } from './data-facts.js';
 
+export const changeScopes = ['certificates', 'group-roles', 'settings', 'version', 'membership', 'data'] as const;
+
 /** The category of a change. Each command declares the scopes that it may change. */
-export type ChangeScope = 'certificates' | 'settings' | 'version' | 'membership' | 'data';
+export type ChangeScope = (typeof changeScopes)[number];
 
 export interface RolloutRequest {
   /** The members that may be changed. */

@@ -11,7 +11,17 @@ const upkeepSettings = (recipients: readonly string[], keep = 14) => ({
   '/etc/quorate/upkeep.json': JSON.stringify({ backups: { keep, recipients } }, undefined, 2),
 });
 
+const portalSettings = (signIn: object, endpoints = ['https://10.0.0.1:2379']) => ({
+  '/etc/quorate/portal/portal.json': JSON.stringify(
+    { endpoints, signIn: { clientId: 'quorate', roles: { dev: ['writer'] }, ...signIn } },
+    undefined,
+    2,
+  ),
+});
+
 const onHost: Readonly<Record<string, string>> = {
+  ...portalSettings({}),
+  '/etc/systemd/system/quorate-portal.service': 'unit',
   ...upkeepSettings(['age1ann', 'age1bob']),
   '/etc/quorate/ca.crt': 'ca',
   '/etc/quorate/server.crt': 'server',
@@ -56,4 +66,12 @@ test('a longer member list needs no restart, and other settings do', (t) => {
   const settings = (text: string) => changes({ '/etc/quorate/member.env': text });
   t.deepEqual(settings('ETCD_NAME=m1\nETCD_INITIAL_CLUSTER=m1=a,m2=b\n'), ['membership optional']);
   t.deepEqual(settings('ETCD_NAME=m2\nETCD_INITIAL_CLUSTER=m1=a\n'), ['settings turn']);
+});
+
+test("the roles of groups are uploaded separately, unless the portal's other settings have changed too", (t) => {
+  const moved = ['https://10.0.0.2:2379'];
+  t.deepEqual(changes(portalSettings({ roles: {} })), ['group-roles live']);
+  t.deepEqual(changes(portalSettings({ blocked: ['eve'] }, moved)), ['group-roles live']);
+  t.deepEqual(changes(portalSettings({}, moved)), ['membership live']);
+  t.deepEqual(changes(portalSettings({ roles: {}, clientId: 'other' })), ['settings live']);
 });

@@ -107,22 +107,12 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const install = runtime.texts.deliver(dir, flag);
   if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
     terminal.sayOnce(`to install the changed files: ${install}`);
-  const { signInOutdated } = await reconcileUsersAndReport(context, plan);
-  if (signInOutdated && terminal.interactive && given.yes !== true) await offerToUpdatePortal(context, plan);
+  await reconcileUsersAndReport(context, plan, { updatesPortal: true });
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
   const drift = computeDrift('unknown' in live ? live : { ...live, passwords: [] });
   if (isDrifted(drift))
     terminal.say('users or roles of the running cluster differ from the plan: quorate access apply');
-}
-
-/** A portal on a host undoes changes to the roles of groups until it has the new settings. */
-async function offerToUpdatePortal(context: Context, plan: Plan): Promise<void> {
-  const { portal } = plan;
-  if (portal?.member === undefined || !(await runtimeFor(plan).driver.isManaged(context.dir))) return;
-  if (!(await context.confirm(`Update the portal on ${portal.member} now?`))) return;
-  await (await import('./portal/start.js')).startPortal(context, plan, portal);
-  await reconcileUsersAndReport(context, plan);
 }
 
 /** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */

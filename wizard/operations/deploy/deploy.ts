@@ -12,7 +12,7 @@ import {
   retryHint,
   rollOut,
 } from '../../rollout/rollout.js';
-import type { ChangeScope } from '../../runtime/driver.js';
+import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
@@ -41,8 +41,6 @@ export interface Deployment extends PlannedRollout {
   readonly error: WizardError | undefined;
 }
 
-const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
-
 /** Reconciles the hosts with DIR, and starts the members. @throws like `rollOut` */
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { plan, dir } = workspace;
@@ -51,7 +49,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
     await checkRestoredEngine(plan, dir);
     await requireAllMembersPlanned(plan, workspace);
   }
-  const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : allScopes);
+  const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : changeScopes);
   const restart = options.restart === true ? 'settings' : undefined;
   const review = async (rollout: PlannedRollout): Promise<void> => {
     if (!onlyCertificates) rejectPartialRestore(rollout);

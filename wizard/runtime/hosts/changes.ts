@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import type { Engine } from '../../engine/engine.js';
 import type { Member } from '../../plan/plan.js';
 import { memberFiles, portalFiles, upkeepFiles } from '../../workspace/layout.js';
-import type { FileChange } from '../driver.js';
+import type { ChangeScope, FileChange } from '../driver.js';
 import type { HostLayout } from '../host-layout.js';
 import { type FileContents, sha256 } from './tree.js';
 
@@ -14,6 +14,22 @@ export const stripInitialCluster = (text: string): string =>
     .replace(/^ETCD_INITIAL_CLUSTER(_STATE)?=.*\n/gm, '')
     .replace(/^ *- name: ETCD_INITIAL_CLUSTER(_STATE)?\n.*\n/gm, '')
     .replace(/^ {2}"endpoints": \[[^\]]*(\]:[^\]]*)*\],\n/m, '');
+
+/** Removes `signIn.roles` and `signIn.blocked` from portal.json, and the member list. */
+function stripGroupRoles(text: string): string {
+  try {
+    const { signIn, ...settings } = JSON.parse(stripInitialCluster(text));
+    return JSON.stringify({ ...settings, signIn: signIn && { ...signIn, roles: undefined, blocked: undefined } });
+  } catch {
+    return text;
+  }
+}
+
+function portalFileScope(path: string, wanted: string, present = ''): ChangeScope {
+  if (basename(path) !== portalFiles.settings) return isCertificateFile(path) ? 'certificates' : 'settings';
+  if (stripInitialCluster(present) === stripInitialCluster(wanted)) return 'membership';
+  return stripGroupRoles(present) === stripGroupRoles(wanted) ? 'group-roles' : 'settings';
+}
 
 export const isCertificateFile = (path: string): boolean => /\.(crt|key|der)$/.test(path);
 
@@ -44,8 +60,7 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
   if (path.startsWith(`${layout.etc}/portal/`)) {
     // Only a deployment installs a portal.
     if (!digests.has(layout.portalUnit)) return { scope: 'settings', effect: 'live' };
-    if (basename(path) === portalFiles.settings && isMemberList) return { scope: 'membership', effect: 'live' };
-    return { scope: isCertificateFile(path) ? 'certificates' : 'settings', effect: 'live' };
+    return { scope: portalFileScope(path, content.toString(), present), effect: 'live' };
   }
   // Keep it current, or a member that restarts without data would recreate a removed user.
   if (isInitialAccessFile(path)) return { scope: 'certificates', effect: 'optional' };

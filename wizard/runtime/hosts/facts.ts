@@ -1,7 +1,7 @@
 // Reads what templates/host/facts.sh reports.
 
 import type { ReleaseName } from '../../packaging/release.js';
-import type { ChangeScope } from '../driver.js';
+import { type ChangeScope, changeScopes } from '../driver.js';
 import { imageVersion } from '../host-layout.js';
 import { type Installation, parseInstallation } from './installation.js';
 
@@ -96,8 +96,6 @@ function splitAt(separator: string, line: string): readonly [string, string] {
   return [line.slice(0, at), line.slice(at + separator.length)];
 }
 
-const scopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
-
 export function parseHostFacts(text: string): HostFacts {
   const { all, one, number } = readFactLines(text);
   const inactiveTimers = all('inactive-timer');
@@ -115,7 +113,7 @@ export function parseHostFacts(text: string): HostFacts {
     kubelet: one('kubelet') === 'runs',
     runs: ['active', 'activating', 'reloading'].includes(one('state') ?? ''),
     data: all('data'),
-    pendingRestart: scopes.filter((scope) => all('restart').includes(scope)),
+    pendingRestart: changeScopes.filter((scope) => all('restart').includes(scope)),
     // `0100007F:094B`, as /proc/net/tcp has it, is port 2379.
     ports: new Set(all('port').map((address) => Number.parseInt(splitAt(':', address)[1], 16))),
     runsAt: client === undefined || peer === undefined ? undefined : { client, peer },

@@ -26,13 +26,18 @@ export function formatNames(names: readonly string[]): string {
 
 /**
  * Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access.
+ * @param updatesPortal whether to offer to upload the roles of groups to a portal that lacks them
  */
-export async function reconcileUsersAndReport(context: Context, plan: Plan): Promise<UserReconcileResult> {
+export async function reconcileUsersAndReport(
+  context: Context,
+  plan: Plan,
+  { updatesPortal = false } = {},
+): Promise<UserReconcileResult> {
   const { terminal, flag } = context;
   const result = await reconcileUsers({ ...userJob(context, plan), author: currentUsername() });
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
-    if (names.length > 0) terminal.say(line(formatNames(names)));
+    if (names.length > 0) terminal.sayOnce(line(formatNames(names)));
   };
   if (result.unchecked)
     terminal.warn(`the store could not be checked for removed users; once it is healthy: quorate apply${flag}`);
@@ -52,12 +57,22 @@ export async function reconcileUsersAndReport(context: Context, plan: Plan): Pro
   for (const { user, role = '' } of result.expired)
     terminal.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
-  for (const { name, roles } of result.groupRoles)
-    terminal.say(`the groups of ${quoteIfNeeded(name)} now give the roles ${roles.join(', ') || '(none)'}`);
+  const regrouped = result.groupRoles.map(({ name, roles }) => ({ name, roles: roles.join(', ') || '(none)' }));
+  for (const roles of new Set(regrouped.map((user) => user.roles)))
+    say(
+      regrouped.filter((user) => user.roles === roles).map(({ name }) => name),
+      (names) => `the groups of ${names} now give the roles ${roles}`,
+    );
   say(
     result.unknownGroups,
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
   );
+  if (list.delivered.length > 0) await uploadCertificates(context, plan);
+  if (updatesPortal && result.signInOutdated) {
+    const { uploadGroupRoles } = await import('../portal/group-roles.js');
+    // Until the upload, the portal may have granted the previous roles again.
+    if (await uploadGroupRoles(context, plan)) return reconcileUsersAndReport(context, plan);
+  }
   if (result.signInUnapplied) terminal.warn(`the changes to portal.signIn are not in force yet: quorate apply${flag}`);
   else if (result.signInOutdated) {
     const remedy =
@@ -68,7 +83,6 @@ export async function reconcileUsersAndReport(context: Context, plan: Plan): Pro
       `the portal still uses the previous portal.signIn, and grants the previous roles again at each check until it is updated: ${remedy}`,
     );
   }
-  if (list.delivered.length > 0) await uploadCertificates(context, plan);
   return result;
 }
 
