@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
+import { memberFiles } from '../../wizard/workspace/layout.js';
 import { releasedMain } from '../interop/released.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminAt, adminOf } from './quorate.js';
@@ -53,14 +54,17 @@ for (const engine of engineNames)
     const [releaseBefore, certificateBefore] = [await release(), await certificate()];
     await quorate('cert renew --all');
 
+    // The uploads of c15eedb make a folder unreadable for a moment, which can crash its own members.
+    const updatedAt = Date.now();
     await install(t, booted, machine, main);
-    await underLoad(t, hosts, dir, async () => {
+    const takeOver = async (): Promise<void> => {
       // The night after Quorate was updated.
       await runTimer();
       t.not(await certificate(), certificateBefore);
       t.is(await release(), releaseBefore);
       await quorate('deploy --yes');
-    });
+    };
+    await underLoad(t, hosts, dir, takeOver, updatedAt);
     t.is((await release()) !== releaseBefore, hasPortal);
     await machine.run('rm -r quorate/run');
     t.regex(await quorate('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
@@ -133,7 +137,13 @@ for (const engine of engineNames)
 
     t.notRegex(await portalProgram(), /\/0\.2\.0/);
     // The included store's hosts lack the newcomer in their file of initial users.
+    const otherFiles = () =>
+      h1.run(
+        `find /etc/quorate* /etc/systemd/system/ -type f ! -name ${memberFiles.access} -exec sha256sum {} + | sort`,
+      );
+    const filesBefore = await otherFiles();
     t.notRegex(await bob('deploy --yes'), /restart/);
+    t.is(await otherFiles(), filesBefore);
     t.is((await bob('deploy')).match(/: up to date\n/g)?.length, 3);
     // A kit renews although the DIR beside it is now outdated.
     await ann('user renew stayer');

@@ -8,18 +8,21 @@ import type { Servers } from './servers.js';
 
 const loadProgram = fileURLToPath(new URL('load.js', import.meta.url));
 
-/** What systemd has logged when it restarted a unit that had exited by itself. */
-const unplannedRestarts = `journalctl --no-pager -q -o cat _PID=1 | grep -E '^(quorate|etcd).*Scheduled restart' || true`;
+/** The log up to each restart of a unit that had exited by itself. */
+const unplannedRestarts = (since: number): string =>
+  `journalctl --since=@${Math.floor(since / 1000)} --no-pager -q -o short-precise -u 'quorate*' -u 'etcd*' | grep -B 40 'Scheduled restart' || true`;
 
 /**
  * Does this while a retrying client writes and reads. No request may fail, and systemd may not have to restart a member.
  * @param dir the cluster's
+ * @param since the time from which restarts count; by default, all do
  */
 export async function underLoad(
   t: ExecutionContext,
   { servers, admin }: Servers<3>,
   dir: string,
   work: () => Promise<void>,
+  since = 0,
 ): Promise<void> {
   const endpoints = servers.map(({ address }) => `https://${address}:2379`);
   const loading = spawn(...admin(process.execPath, loadProgram, join(dir, 'users/app'), 'app', ...endpoints), {
@@ -37,6 +40,6 @@ export async function underLoad(
   t.true(requests > 100);
   for (const server of servers) {
     t.regex(await server.run('journalctl --no-pager -q -o cat _PID=1'), /Started/, 'the journal is readable');
-    t.is(await server.run(unplannedRestarts), '', server.address);
+    t.is(await server.run(unplannedRestarts(since)), '', server.address);
   }
 }
