@@ -34,6 +34,8 @@ for (const engine of engineNames)
     await host.run('systemctl stop other.socket other.service');
     await done('recover', '--yes');
 
+    // With more cores, a crash of etcd prints more stack traces.
+    await host.run('systemctl set-environment GOMAXPROCS=32');
     await crashAfter(`truncate --size=8192 ${data}/${database}`);
     t.regex(await done('recover', '--yes'), /is damaged.*m2 has joined/s);
 

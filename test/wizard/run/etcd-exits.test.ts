@@ -34,6 +34,8 @@ judge('etcd', 'setpriv').test(
     t.regex(hostRemedy(reason) ?? '', /chown/);
     chmodSync(database, 0o600);
 
+    // As on a large server, where a crash prints thousands of lines.
+    process.env.GOMAXPROCS = '256';
     for (const [title, content] of [
       ['zeroed pages', Buffer.from(intact).fill(0, metaBytes)],
       ['overwritten pages', Buffer.from(intact).fill(0x5a, metaBytes)],

@@ -9,8 +9,8 @@ import { deployedMembers } from './deployed.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 
-/** Enough for two starts of etcd, with a stack trace. */
-const exitLines = 200;
+/** After a crash, etcd prints 150 lines of stack traces, and 12 more for each core. */
+const exitLines = 5_000;
 
 export const readExitReason = async (host: Host): Promise<ExitReason | undefined> =>
   lastExitReason((await host.run('log', [String(exitLines)])).split('\n'));

@@ -8,10 +8,12 @@ import { type ExitReason, finalError } from '../log-patterns.js';
 export const logPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.log`);
 
 const tailBytes = 64 << 10;
+/** After a crash, etcd prints about 600 bytes of stack traces for each core. */
+const exitBytes = 256 << 10;
 const tailLines = 5;
 
 /** @param from where the log of this run begins: earlier runs have written to the same file */
-async function textSince(path: string, from: number, maxBytes = tailBytes): Promise<string> {
+async function textSince(path: string, from: number, maxBytes: number): Promise<string> {
   const file = await open(path);
   try {
     const { size } = await file.stat();
@@ -38,8 +40,8 @@ function plainLine(line: string): string {
   }
 }
 
-async function linesSince(dir: string, name: string, from: number): Promise<readonly string[]> {
-  const text = await textSince(logPath(dir, name), from).catch(() => '');
+async function linesSince(dir: string, name: string, from: number, maxBytes = exitBytes): Promise<readonly string[]> {
+  const text = await textSince(logPath(dir, name), from, maxBytes).catch(() => '');
   return text
     .trimEnd()
     .split('\n')
@@ -79,7 +81,7 @@ const cutOff =
 
 /** Why a running member is cut off from the cluster, by its log. @param from where its run begins in the log */
 export async function readIsolationReason(dir: string, name: string, from: number): Promise<string | undefined> {
-  const line = (await linesSince(dir, name, from)).findLast((each) => cutOff.test(each));
+  const line = (await linesSince(dir, name, from, tailBytes)).findLast((each) => cutOff.test(each));
   return line === undefined ? undefined : plainLine(line);
 }
 
