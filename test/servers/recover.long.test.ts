@@ -40,41 +40,44 @@ async function alterValue(engine: string, path: string): Promise<void> {
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
 
 for (const engine of engineNames)
-  onServers.test(
-    `two of three hosts are replaced in one command, and do no harm when they return: ${engine}`,
-    async (t) => {
-      t.timeout(600_000);
-      const booted = await bootServers(t, 5);
-      const [h1, h2, h3, h4, h5] = booted.servers;
-      const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
-      await done('deploy', '--yes', ...programOf(engine));
-      await done('kv', 'put', '/app/a', 'kept');
-      t.regex((await quorate(...(await fromRunbook('logs')))).stdout, /\S/);
-      await Promise.all([h2.stop(), h3.stop()]);
-      t.regex((await quorate('status')).stderr, /quorate recover/);
-      t.regex((await quorate('recover', '--yes')).stderr, /--replace m2=ADDRESS m3=ADDRESS/);
+  for (const removed of [[], ['m2', 'm3']])
+    onServers.test(
+      `two of three hosts are replaced in one command, and do no harm when they return: ${engine}, ${removed.length} successors removed`,
+      async (t) => {
+        t.timeout(600_000);
+        const booted = await bootServers(t, 5);
+        const [h1, h2, h3, h4, h5] = booted.servers;
+        const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
+        await done('deploy', '--yes', ...programOf(engine));
+        await done('kv', 'put', '/app/a', 'kept');
+        t.regex((await quorate(...(await fromRunbook('logs')))).stdout, /\S/);
+        await Promise.all([h2.stop(), h3.stop()]);
+        t.regex((await quorate('status')).stderr, /quorate recover/);
+        t.regex((await quorate('recover', '--yes')).stderr, /--replace m2=ADDRESS m3=ADDRESS/);
+        t.regex((await quorate('recover', '--backup', dir, '--dry-run')).stderr, /--backup PATH --replace m2=ADDRESS/);
 
-      const began = performance.now();
-      const words = await fromRunbook('recover --replace m2=', { '10.0.0.4': h4.address, '10.0.0.5': h5.address });
-      await done(...words, '--yes', ...programOf(engine));
-      t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
-      await done('status');
-      await done('kv', 'put', '/app/b', 'new', '--as', 'app');
+        const began = performance.now();
+        const words = await fromRunbook('recover --replace m2=', { '10.0.0.4': h4.address, '10.0.0.5': h5.address });
+        await done(...words, '--yes', ...programOf(engine));
+        t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
+        await done('status');
+        await done('kv', 'put', '/app/b', 'new', '--as', 'app');
+        for (const name of removed) await done('member', 'remove', name, '--yes');
 
-      await Promise.all([h2.boot(), h3.boot()]);
-      const unit = engine === 'etcd' ? 'etcd' : 'quorate';
-      for (const host of [h2, h3])
-        await eventually(() => host.run(`journalctl -b -u ${unit} | grep -i 'removed from the cluster'`), 30);
-      const files = ['--cacert', 'ca.crt', '--cert', 'app.crt', '--key', 'app.key'].map((word) =>
-        word.startsWith('-') ? word : join(dir, 'users/app', word),
-      );
-      const old = [h2, h3].map(({ address }) => `https://${address}:2379`).join();
-      t.is((await quorate('kv', 'put', '/app/c', 'lost', '--endpoints', old, ...files)).code, 1);
-      await done('deploy', '--restart', '--yes');
-      t.is((await quorate('kv', 'get', '/app/', '--prefix')).stdout, '/app/a\nkept\n/app/b\nnew\n');
-      t.notRegex(await h1.run(`systemctl cat ${unit}`), /FORCE/);
-    },
-  );
+        await Promise.all([h2.boot(), h3.boot()]);
+        const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+        for (const host of [h2, h3])
+          await eventually(() => host.run(`journalctl -b -u ${unit} | grep -i 'removed from the cluster'`), 30);
+        const files = ['--cacert', 'ca.crt', '--cert', 'app.crt', '--key', 'app.key'].map((word) =>
+          word.startsWith('-') ? word : join(dir, 'users/app', word),
+        );
+        const old = [h2, h3].map(({ address }) => `https://${address}:2379`).join();
+        t.is((await quorate('kv', 'put', '/app/c', 'lost', '--endpoints', old, ...files)).code, 1);
+        await done('deploy', '--restart', '--yes');
+        t.is((await quorate('kv', 'get', '/app/', '--prefix')).stdout, '/app/a\nkept\n/app/b\nnew\n');
+        t.notRegex(await h1.run(`systemctl cat ${unit}`), /FORCE/);
+      },
+    );
 
 for (const engine of engineNames)
   onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {

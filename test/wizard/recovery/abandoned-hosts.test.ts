@@ -43,7 +43,7 @@ test('removing the successor of an abandoned host spares the old peer certificat
   const { revoked } = JSON.parse(stdout);
   t.false(revoked.includes(serialNumber.toLowerCase()));
   t.is(revoked.length, 2);
-  t.regex(stderr, /old peer certificates of m2 stay valid/);
+  t.regex(stderr, /on the abandoned hosts of m2 stay valid/);
 });
 
 test('a repeated recovery spares the peer certificate of an abandoned host, until the host is used again', async (t) => {

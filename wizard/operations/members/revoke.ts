@@ -39,8 +39,10 @@ export async function revokeMemberCertificates(
   if (spared.length > 0) {
     const owners = names.filter((name) => spared.some(({ subject }) => subject === name));
     const serials = spared.map(({ serial }) => serial);
-    workspace.say(`the old peer certificates of ${owners.join(', ')} stay valid: ${serials.join(', ')}`);
-    workspace.say('revoke them with quorate cert revoke once the abandoned hosts are wiped');
+    workspace.say(
+      `the peer certificates on the abandoned hosts of ${owners.join(', ')} stay valid: ${serials.join(', ')}`,
+    );
+    workspace.say('revoke them with quorate cert revoke once those hosts are wiped');
   }
   return { revoked, spared };
 }

@@ -65,7 +65,7 @@ async function decide(
         observed = { ...observed, backup: await findBackup() };
         break;
       case 'refusal':
-        throw refusalError(decision, observed, runtime.texts.restartMember(dir));
+        throw refusalError(decision, observed, runtime.texts.restartMember(dir), choices.restores);
       case 'healthy':
         return undefined;
       case 'recovery':

@@ -8,6 +8,7 @@ export function refusalError(
   { reason, subjects, others }: Refusal,
   observed: ObservedCluster,
   unmanagedHint: string,
+  restores: boolean,
 ): WizardError {
   // A cluster lists its members by ID.
   const [names, words] = [subjects.toSorted().join(', '), subjects.join(' ')];
@@ -15,7 +16,7 @@ export function refusalError(
   const explained = (what: string): string => [what, ...memberLines(members)].join('\n');
   const unhealthy = (what: string, hint: string): WizardError =>
     new WizardError('unhealthy', explained(what), { hint });
-  const toNewHosts = `quorate recover --replace ${subjects.map((name) => `${name}=ADDRESS`).join(' ')}`;
+  const toNewHosts = `quorate recover${restores ? ' --backup PATH' : ''} --replace ${subjects.map((name) => `${name}=ADDRESS`).join(' ')}`;
   const choice =
     others.length === 0
       ? 'to discard it: quorate recover --backup PATH'
