@@ -79,10 +79,12 @@ portal:
 
   await edit('[root]', '[writer]');
   await edit('10000', '20000');
+  await h1.run('mv ~admin/.ssh ~admin/locked');
   t.regex(await done('apply'), outdated);
+  await h1.run('mv ~admin/locked ~admin/.ssh');
   await done('deploy', '--certificates', '--yes');
   t.deepEqual((await onHost()).roles, { dev: ['root'] });
-  const said = await done('apply', '--yes');
+  const said = await done('apply');
   t.regex(said, /uploaded the roles of groups to the portal on m1/);
   t.notRegex(said, outdated);
   t.deepEqual((await onHost()).roles, { dev: ['writer'] });

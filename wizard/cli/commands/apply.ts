@@ -6,6 +6,7 @@ import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, type ApplyStep, applyArtifacts as applyPlan } from '../../apply/apply.js';
 import { artifactTitle, handlerOf } from '../../artifacts/kinds.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
+import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { migratePortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
 import { synchronizePortal } from '../../portal/records/synchronize.js';
@@ -19,7 +20,7 @@ import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { readPortalTarget, warnOfStrandedKits } from './portal/changes.js';
 import { confirmMissingUsers, updateRoster, warnOfMissingUsers } from './user/missing.js';
-import { reconcileUsersAndReport } from './user/reconcile.js';
+import { formatNames, reconcileUsersAndReport } from './user/reconcile.js';
 
 const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase encrypts it';
 
@@ -96,7 +97,7 @@ export const createPlanEditOptions = (context: Context) => ({
   match: (plan: Plan, users?: readonly string[]) => applyPlanFiles(context, plan, { users }),
 });
 
-export async function applyCommand(context: Context, given: Options<'apply'>): Promise<void> {
+export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
   await requireCa(plan, dir);
@@ -107,12 +108,18 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const install = runtime.texts.deliver(dir, flag);
   if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
     terminal.sayOnce(`to install the changed files: ${install}`);
-  await reconcileUsersAndReport(context, plan, { updatesPortal: true });
+  const users = await reconcileUsersAndReport(context, plan, { updatesPortal: true });
+  if (users.unknownBlocked.length > 0)
+    terminal.warn(
+      `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with quorate user list${flag}`,
+    );
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
   const drift = computeDrift('unknown' in live ? live : { ...live, passwords: [] });
   if (isDrifted(drift))
     terminal.say('users or roles of the running cluster differ from the plan: quorate access apply');
+  // An outdated portal undoes the changed roles.
+  return users.signInOutdated && users.groupRoles.length > 0 ? exitCodes.pending : exitCodes.done;
 }
 
 /** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */

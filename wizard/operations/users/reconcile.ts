@@ -50,6 +50,8 @@ export interface UserReconcileResult {
   readonly groupRoles: readonly { readonly name: string; readonly roles: readonly string[] }[];
   /** Signed-in users whose groups are not recorded: they lose only roles that no group gives. */
   readonly unknownGroups: readonly string[];
+  /** Names in `portal.signIn.blocked` with which nobody is known to have signed in. */
+  readonly unknownBlocked: readonly string[];
   /** Whether the plan has changes to `portal.signIn` that were not applied. */
   readonly signInUnapplied: boolean;
   /** Users of the portal whose roles were set as the history has them. */
@@ -71,6 +73,7 @@ const notReached: UserReconcileResult = {
   list: { listed: undefined, delivered: [] },
   groupRoles: [],
   unknownGroups: [],
+  unknownBlocked: [],
   signInUnapplied: false,
   caughtUp: [],
   expired: [],
@@ -126,9 +129,10 @@ export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileRe
     ({ name, account }) => account !== undefined && !planned.has(name) && !records?.has(name),
   );
   const signInOf = (portal: typeof plan.portal) => [portal?.signIn?.roles, portal?.signIn?.blocked];
-  const hasSignedIn = outcome.change.users.some(
+  const signedIn = outcome.change.users.filter(
     ({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined,
   );
+  const known = new Set([...signedIn, ...signedOut, ...removed].map(({ name }) => name));
   return {
     ...summarize(outcome),
     reached: true,
@@ -138,7 +142,8 @@ export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileRe
     signedOut: [...new Set(signedOut.map(({ name }) => name))],
     revoked,
     list,
-    signInUnapplied: hasSignedIn && !isDeepStrictEqual(signInOf(applied), signInOf(plan.portal)),
+    unknownBlocked: plan.portal?.signIn?.blocked?.filter((name) => !known.has(name)) ?? [],
+    signInUnapplied: signedIn.length > 0 && !isDeepStrictEqual(signInOf(applied), signInOf(plan.portal)),
     signInOutdated: view.signInOutdated,
   };
 }

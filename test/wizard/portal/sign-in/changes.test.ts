@@ -1,9 +1,11 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
 import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
 import { judge } from '../../../judges.js';
+import { startProgram } from '../../../programs.js';
+import { main } from '../../cli/commands/quorate.js';
 import { eventually, rootClient } from '../../run/cluster.js';
 import {
   done,
@@ -38,7 +40,7 @@ for (const engine of ['included', 'etcd'] as const) {
     const { auth } = rootClient(t, cluster);
     cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
     t.regex(await done(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
-    t.regex(await done(t, cluster, 'apply'), /the groups of ann now give the roles writer\n/);
+    t.regex(await done(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
     t.deepEqual(await auth.userGet('ann'), ['writer']);
     t.regex(
       (await cluster.run(['access', 'history', '--events'])).stdout,
@@ -47,6 +49,20 @@ for (const engine of ['included', 'etcd'] as const) {
     t.true(await renews(ann));
     await signedIn(t, portal, 'bob');
     for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
+
+    cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
+    t.regex(await done(t, cluster, 'apply'), /^blocked bob\n.*nobody has signed in as nna;/ms);
+    t.deepEqual(await auth.userGet('bob'), []);
+
+    // A portal that runs from a copy of its folder gets no updates.
+    await portal.stop();
+    cpSync(cluster.at('portal'), cluster.at('copy'), { recursive: true });
+    startProgram(t, [process.execPath, main, 'portal', '--folder', cluster.at('copy')]);
+    await eventually('the copy responds', () => shownPin(portal));
+    cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
+    const { code, stderr } = await cluster.run(['apply']);
+    t.regex(stderr, /still uses the previous portal\.signIn/);
+    t.is(code, 2);
   });
 }
 

@@ -26,7 +26,7 @@ export function formatNames(names: readonly string[]): string {
 
 /**
  * Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access.
- * @param updatesPortal whether to offer to upload the roles of groups to a portal that lacks them
+ * @param updatesPortal whether to upload the roles of groups to a portal that lacks them
  */
 export async function reconcileUsersAndReport(
   context: Context,
@@ -57,7 +57,13 @@ export async function reconcileUsersAndReport(
   for (const { user, role = '' } of result.expired)
     terminal.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
-  const regrouped = result.groupRoles.map(({ name, roles }) => ({ name, roles: roles.join(', ') || '(none)' }));
+  const blocked = result.groupRoles
+    .map(({ name }) => name)
+    .filter((name) => plan.portal?.signIn?.blocked?.includes(name));
+  say(blocked, (names) => `blocked ${names}`);
+  const regrouped = result.groupRoles
+    .filter(({ name }) => !blocked.includes(name))
+    .map(({ name, roles }) => ({ name, roles: roles.join(', ') || '(none)' }));
   for (const roles of new Set(regrouped.map((user) => user.roles)))
     say(
       regrouped.filter((user) => user.roles === roles).map(({ name }) => name),
