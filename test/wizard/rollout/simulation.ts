@@ -2,17 +2,16 @@
 
 import assert from 'node:assert';
 import { planRollout, type Rollout } from '../../../wizard/rollout/planner.js';
-import type { ChangeScope, FileChange, RolloutStep } from '../../../wizard/runtime/driver.js';
+import { type ChangeScope, changeScopes, type FileChange, type RolloutStep } from '../../../wizard/runtime/driver.js';
 import { FakeCluster, type FakeMember, newRelease, oldRelease } from './fake-cluster.js';
 import { Random } from './random.js';
 
-const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
-
-/** What commands ask for: renewal and revocation, membership changes, and a deployment. */
+/** What commands ask for: renewal and revocation, apply, membership changes, and a deployment. */
 const commandScopes: readonly (readonly ChangeScope[])[] = [
   ['certificates'],
+  ['group-roles'],
   ['certificates', 'membership'],
-  allScopes,
+  changeScopes,
 ];
 
 const files: readonly FileChange[] = [
@@ -21,6 +20,7 @@ const files: readonly FileChange[] = [
   { path: 'access.json', scope: 'certificates', effect: 'optional' },
   { path: 'member.env', scope: 'settings', effect: 'turn' },
   { path: 'portal.json', scope: 'settings', effect: 'live' },
+  { path: 'group-roles', scope: 'group-roles', effect: 'live' },
   { path: 'member-list', scope: 'membership', effect: 'optional' },
 ];
 
@@ -181,11 +181,11 @@ export function simulate(seed: number): readonly RolloutStep[] {
     const { rollout, isComplete } = runCommand(cluster, scopes, random, limit, chance(0.1) ? pick(scopes) : undefined);
     planned.push(...rollout.phases.flat());
     if (!isComplete) continue;
-    checkDelivery(cluster);
+    if (scopes.includes('certificates')) checkDelivery(cluster);
     checkReport(cluster, rollout);
   }
   for (const member of cluster.members) member.isReachable = true;
-  const deploy = () => runCommand(cluster, allScopes, random, Number.POSITIVE_INFINITY).rollout;
+  const deploy = () => runCommand(cluster, changeScopes, random, Number.POSITIVE_INFINITY).rollout;
   planned.push(...deploy().phases.flat());
   // Peer URLs can be updated only once a quorum serves again.
   if (cluster.members.some(({ hasOtherPeerUrl }) => hasOtherPeerUrl)) deploy();
