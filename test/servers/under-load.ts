@@ -8,9 +8,8 @@ import type { Servers } from './servers.js';
 
 const loadProgram = fileURLToPath(new URL('load.js', import.meta.url));
 
-/** The log up to each restart of a unit that had exited by itself. */
-const unplannedRestarts = (since: number): string =>
-  `journalctl --since=@${Math.floor(since / 1000)} --no-pager -q -o short-precise -u 'quorate*' -u 'etcd*' | grep -B 40 'Scheduled restart' || true`;
+const logCommand = (since: number): string =>
+  `journalctl --since=@${Math.floor(since / 1000)} --no-pager -q -o short-precise -u 'quorate*' -u 'etcd*'`;
 
 /**
  * Does this while a retrying client writes and reads. No request may fail, and systemd may not have to restart a member.
@@ -39,7 +38,7 @@ export async function underLoad(
   t.deepEqual(failures, []);
   t.true(requests > 100);
   for (const server of servers) {
-    t.regex(await server.run('journalctl --no-pager -q -o cat _PID=1'), /Started/, 'the journal is readable');
-    t.is(await server.run(unplannedRestarts(since)), '', server.address);
+    t.regex(await server.run(`${logCommand(since)} | grep -F 'systemd[1]'`), /Start/, 'the journal is readable');
+    t.is(await server.run(`${logCommand(since)} | grep -B 40 'Scheduled restart' || true`), '', server.address);
   }
 }
