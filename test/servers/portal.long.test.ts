@@ -48,16 +48,17 @@ for (const engine of engineNames)
   });
 
 // Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's settings.
-onServers.serial('apply uploads the roles of groups to the portal, and no other change', async (t) => {
-  t.timeout(600_000);
-  const booted = await bootServers(t, 1);
-  const [h1] = booted.servers;
-  const { dir, quorate, done } = await adminIn(t, booted);
-  const plan = join(dir, 'quorate.yaml');
-  await writeFile(
-    plan,
-    `version: 1
-cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig}, user: admin } }
+for (const engine of engineNames)
+  onServers.serial(`apply uploads the roles of groups to the portal, and no other change: ${engine}`, async (t) => {
+    t.timeout(600_000);
+    const booted = await bootServers(t, 1);
+    const [h1] = booted.servers;
+    const { dir, quorate, done } = await adminIn(t, booted);
+    const plan = join(dir, 'quorate.yaml');
+    await writeFile(
+      plan,
+      `version: 1
+cluster: { name: demo, engine: ${engine}, run: systemd, ssh: { config: ${booted.sshConfig}, user: admin } }
 members: [{ name: m1, host: ${h1.address}, settings: { snapshot-count: 10000 } }]
 access:
   roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
@@ -65,36 +66,43 @@ portal:
   host: ${h1.address}
   signIn: { issuer: 'https://${h1.address}:9443', clientId: first, roles: { dev: [root] } }
 `,
-  );
-  const edit = async (from: string, to: string) => writeFile(plan, (await readFile(plan, 'utf8')).replace(from, to));
-  const onHost = async () => JSON.parse(await h1.run('cat /etc/quorate/portal/portal.json')).signIn;
-  const member = () => h1.run('systemctl show -p InvocationID quorate && cat /etc/quorate/member.env');
-  const outdated = /still uses the previous portal\.signIn/;
-  await done('deploy', '--yes');
-  const { stdout, stderr } = await quorate('status');
-  t.regex(stdout + stderr, /set portal\.member to m1/);
-  await edit('portal:', 'portal:\n  member: m1');
-  await done('deploy', '--yes');
-  const before = await member();
+    );
+    const edit = async (from: string, to: string) => writeFile(plan, (await readFile(plan, 'utf8')).replace(from, to));
+    const onHost = async () => JSON.parse(await h1.run('cat /etc/quorate/portal/portal.json')).signIn;
+    const member = () => h1.run('systemctl show -p InvocationID quorate etcd && cat /etc/quorate/member.env');
+    const outdated = /still uses the previous portal\.signIn/;
+    await done('deploy', '--yes', ...programOf(engine));
+    const { stdout, stderr } = await quorate('status');
+    t.regex(stdout + stderr, /set portal\.member to m1/);
+    await edit('portal:', 'portal:\n  member: m1');
+    await done('deploy', '--yes');
+    const before = await member();
 
-  await edit('[root]', '[writer]');
-  await edit('10000', '20000');
-  await h1.run('mv ~admin/.ssh ~admin/locked');
-  t.regex(await done('apply'), outdated);
-  await h1.run('mv ~admin/locked ~admin/.ssh');
-  await done('deploy', '--certificates', '--yes');
-  t.deepEqual((await onHost()).roles, { dev: ['root'] });
-  const said = await done('apply');
-  t.regex(said, /uploaded the roles of groups to the portal on m1/);
-  t.notRegex(said, outdated);
-  t.deepEqual((await onHost()).roles, { dev: ['writer'] });
-  t.is(await member(), before);
+    await edit('[root]', '[writer]');
+    await edit('10000', '20000');
+    await h1.run('mv ~admin/.ssh ~admin/locked');
+    const failed = await quorate('apply');
+    t.regex(failed.stderr, outdated);
+    t.is(failed.code, 2);
+    await h1.run('mv ~admin/locked ~admin/.ssh');
+    await done('deploy', '--certificates', '--yes');
+    t.deepEqual((await onHost()).roles, { dev: ['root'] });
+    const said = await done('apply');
+    t.regex(said, /uploaded the roles of groups to the portal on m1/);
+    t.notRegex(said, outdated);
+    t.deepEqual((await onHost()).roles, { dev: ['writer'] });
+    t.is(await member(), before);
 
-  await edit('clientId: first', 'clientId: second');
-  t.regex(await done('apply', '--yes'), outdated);
-  t.is((await onHost()).clientId, 'first');
-  t.notRegex(await done('deploy', '--yes'), outdated);
-  await edit('dev:', 'ops:');
-  t.notRegex(await done('deploy', '--yes'), outdated);
-  t.deepEqual((await onHost()).roles, { ops: ['writer'] });
-});
+    await h1.run('systemctl stop quorate-portal');
+    await edit('roles: { dev', 'blocked: [eve], roles: { dev');
+    await done('apply');
+    t.deepEqual((await onHost()).blocked, ['eve'], 'a stopped portal is updated too');
+
+    await edit('clientId: first', 'clientId: second');
+    t.regex(await done('apply', '--yes'), outdated);
+    t.is((await onHost()).clientId, 'first');
+    t.notRegex(await done('deploy', '--yes'), outdated);
+    await edit('dev:', 'ops:');
+    t.notRegex(await done('deploy', '--yes'), outdated);
+    t.deepEqual((await onHost()).roles, { ops: ['writer'] });
+  });

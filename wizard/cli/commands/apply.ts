@@ -118,8 +118,9 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const drift = computeDrift('unknown' in live ? live : { ...live, passwords: [] });
   if (isDrifted(drift))
     terminal.say('users or roles of the running cluster differ from the plan: quorate access apply');
-  // An outdated portal undoes the changed roles.
-  return users.signInOutdated && users.groupRoles.length > 0 ? exitCodes.pending : exitCodes.done;
+  // Changes that wait for a deployment are only a warning, so that `apply && deploy` continues.
+  const isPending = users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0);
+  return isPending ? exitCodes.pending : exitCodes.done;
 }
 
 /** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */

@@ -62,7 +62,7 @@ for (const engine of ['included', 'etcd'] as const) {
     cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
     const { code, stderr } = await cluster.run(['apply']);
     t.regex(stderr, /still uses the previous portal\.signIn/);
-    t.is(code, 2);
+    t.is(code, 0, 'a script continues, and copies the folder');
   });
 }
 

@@ -2,23 +2,35 @@
 
 import type { Plan } from '../../../plan/plan.js';
 import { waitForPortal } from '../../../portal/background.js';
-import { deliverChanges } from '../../../rollout/deliver.js';
+import { isPortalRunning } from '../../../portal/records/synchronize.js';
+import { rollOut } from '../../../rollout/rollout.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
 import { warnOfPortalError } from './start.js';
 
+/** `skipped`: there is nothing to upload, or it needs a deployment. */
+export type GroupRolesUpload = 'uploaded' | 'skipped' | 'failed';
+
 /**
  * Uploads `portal.signIn.roles` and `blocked`. Asks no question, because the store already has these changes.
- * @returns whether the portal runs with them
+ * @param isOutdated whether the portal has reported other settings. If it does not respond, its host is inspected.
  */
-export async function uploadGroupRoles(context: Context, plan: Plan): Promise<boolean> {
+export async function uploadGroupRoles(context: Context, plan: Plan, isOutdated: boolean): Promise<GroupRolesUpload> {
+  const { terminal, dir, flag } = context;
   const workspace = openWorkspace(context, plan);
-  const { driver } = workspace.runtime;
-  const member = plan.portal?.member;
-  if (member === undefined || !(await driver.isManaged(context.dir))) return false;
-  const rollout = await deliverChanges(workspace, ['group-roles']).catch(warnOfPortalError(context));
-  if (!rollout?.phases.flat().some(({ kind }) => kind === 'upload')) return false;
-  if (!(await waitForPortal(plan, context))) return false;
-  context.terminal.done(`uploaded the roles of groups to the portal on ${member}`);
-  return true;
+  const member = plan.members.find(({ name }) => name === plan.portal?.member);
+  if (member === undefined || !(await workspace.runtime.driver.isManaged(dir))) return 'skipped';
+  if (!isOutdated && (await isPortalRunning(plan, context))) return 'skipped';
+  try {
+    const { facts, phases } = await rollOut(workspace, { members: [member], scopes: new Set(['group-roles']) });
+    for (const { failure } of facts) if (failure !== undefined) throw failure;
+    if (!phases.flat().some(({ kind }) => kind === 'upload')) return 'skipped';
+  } catch (error) {
+    warnOfPortalError(context)(error);
+    terminal.warn(`the portal may have outdated roles of groups; once its host can be updated: quorate apply${flag}`);
+    return 'failed';
+  }
+  terminal.done(`uploaded the roles of groups to the portal on ${member.name}`);
+  if (!(await waitForPortal(plan, context))) terminal.warn(`the portal does not respond: quorate doctor${flag}`);
+  return 'uploaded';
 }

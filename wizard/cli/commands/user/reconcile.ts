@@ -6,6 +6,7 @@ import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
 import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
 import { uploadCertificates } from '../hosts.js';
+import type { GroupRolesUpload } from '../portal/group-roles.js';
 
 // User maintenance steps that several commands run, with their output.
 
@@ -32,12 +33,12 @@ export async function reconcileUsersAndReport(
   context: Context,
   plan: Plan,
   { updatesPortal = false } = {},
-): Promise<UserReconcileResult> {
+): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
   const { terminal, flag } = context;
   const result = await reconcileUsers({ ...userJob(context, plan), author: currentUsername() });
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
-    if (names.length > 0) terminal.sayOnce(line(formatNames(names)));
+    if (names.length > 0) terminal.say(line(formatNames(names)));
   };
   if (result.unchecked)
     terminal.warn(`the store could not be checked for removed users; once it is healthy: quorate apply${flag}`);
@@ -59,7 +60,7 @@ export async function reconcileUsersAndReport(
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
   const blocked = result.groupRoles
     .map(({ name }) => name)
-    .filter((name) => plan.portal?.signIn?.blocked?.includes(name));
+    .filter((name) => !result.signInUnapplied && plan.portal?.signIn?.blocked?.includes(name));
   say(blocked, (names) => `blocked ${names}`);
   const regrouped = result.groupRoles
     .filter(({ name }) => !blocked.includes(name))
@@ -74,11 +75,12 @@ export async function reconcileUsersAndReport(
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
   );
   if (list.delivered.length > 0) await uploadCertificates(context, plan);
-  if (updatesPortal && result.signInOutdated) {
-    const { uploadGroupRoles } = await import('../portal/group-roles.js');
-    // Until the upload, the portal may have granted the previous roles again.
-    if (await uploadGroupRoles(context, plan)) return reconcileUsersAndReport(context, plan);
-  }
+  const upload =
+    updatesPortal && result.reached && plan.portal?.signIn !== undefined
+      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(context, plan, result.signInOutdated)
+      : 'skipped';
+  // Until the upload, the portal may have granted the previous roles again.
+  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(context, plan)), upload };
   if (result.signInUnapplied) terminal.warn(`the changes to portal.signIn are not in force yet: quorate apply${flag}`);
   else if (result.signInOutdated) {
     const remedy =
@@ -89,7 +91,7 @@ export async function reconcileUsersAndReport(
       `the portal still uses the previous portal.signIn, and grants the previous roles again at each check until it is updated: ${remedy}`,
     );
   }
-  return result;
+  return { ...result, upload };
 }
 
 /**
