@@ -15,6 +15,12 @@ import { until } from './until.js';
 
 const comparison = new Comparison(judge('etcd'), 3);
 
+/**
+ * Seconds, for leases, locks and elections. If a keep-alive response arrives after a revocation, etcd3 leaves a timer of
+ * one TTL running. Its default of 30 would exceed the time that test/worker.ts allows a file to exit.
+ */
+const ttl = 15;
+
 /** Both engines' answers to the same program, which the user `app` runs. */
 const same = (title: string, program: (etcd: Etcd3, cluster: LocalCluster) => Promise<unknown>, user = 'app'): void =>
   comparison.same(title, (cluster) => asEtcd3(cluster, user, (etcd) => program(etcd, cluster)));
@@ -79,7 +85,7 @@ same('etcd3 is told that it may not watch, and that a revision is compacted', as
 });
 
 same('etcd3 puts with a lease, keeps it alive, and the keys go when it is revoked', async (etcd) => {
-  const lease = etcd.lease(20);
+  const lease = etcd.lease(ttl);
   await lease.put('/app/leased/1').value('x');
   await lease.put('/app/leased/2').value('y');
   const { TTL } = await lease.keepaliveOnce();
@@ -99,18 +105,18 @@ same('etcd3 says that a lease is lost which somebody else has revoked', async (e
 });
 
 same('etcd3 gives a lock to one at a time', async (etcd) => {
-  const mine = await etcd.lock('/app/locked').ttl(20).acquire();
+  const lock = () => etcd.lock('/app/locked').ttl(ttl);
+  const mine = await lock().acquire();
   const message = (error: unknown): string => (error as Error).message;
-  const refused = await etcd
-    .lock('/app/locked')
+  const refused = await lock()
     .acquire()
     .then(() => 'acquired', message);
   await mine.release();
-  return [refused, await etcd.lock('/app/locked').do(() => 'mine now')];
+  return [refused, await lock().do(() => 'mine now')];
 });
 
 same('etcd3 elects a leader, tells who watches, and elects the next when it resigns', async (etcd) => {
-  const election = etcd.namespace('/app/').election('chief', 20);
+  const election = etcd.namespace('/app/').election('chief', ttl);
   const first = await election.campaign('first').wait();
   const second = election.campaign('second');
   const elected = second.wait();
@@ -132,9 +138,12 @@ same('etcd3 stays inside its namespace with watches, leases and locks', async (e
   const space = etcd.namespace('/app/space/');
   const watcher = await space.watch().prefix('').create();
   const heard = listen(watcher);
-  const lease = space.lease(20);
+  const lease = space.lease(ttl);
   await lease.put('leased').value('x');
-  const locked = await space.lock('lock').do(() => etcd.getAll().prefix('/app/space/').keys());
+  const locked = await space
+    .lock('lock')
+    .ttl(ttl)
+    .do(() => etcd.getAll().prefix('/app/space/').keys());
   await lease.revoke();
   const events = (await lines(4, heard)).map((line) => line.replace(/=.*/, ''));
   await watcher.cancel();
