@@ -1,17 +1,19 @@
 // AVA loads this into the process of every test file.
 
 import { appendFileSync } from 'node:fs';
-import { delimiter, dirname } from 'node:path';
+import { basename, delimiter, dirname } from 'node:path';
 import test, { registerCompletionHandler } from 'ava';
 
 /** How long the sockets and child processes of a test file may stay open after its last test. */
 const graceMs = 20_000;
 
 /** A worker exits once nothing is open, so a forgotten socket would keep the suite waiting. */
-function failOnLeftovers(): void {
+function failOnLeftovers(file: string): void {
   registerCompletionHandler(() => {
     setTimeout(() => {
-      process.stderr.write(`still open after the last test: ${process.getActiveResourcesInfo().join(', ')}\n`);
+      process.stderr.write(
+        `still open after the last test of ${basename(file)}: ${process.getActiveResourcesInfo().join(', ')}\n`,
+      );
       process.exit(1);
     }, graceMs).unref();
   });
@@ -29,7 +31,7 @@ export default function setUpWorker({ interop }: { readonly interop: readonly st
   const { file } = test.meta;
   const node = process.env.QUORATE_INTEROP_NODE;
   if (node && interop.some((prefix) => file.includes(`/dist/test/${prefix}`))) startProgramsWith(node);
-  failOnLeftovers();
+  failOnLeftovers(file);
   // scripts/durations.mjs reads it.
   process.on('exit', () =>
     appendFileSync(new URL('durations.tsv', import.meta.url), `${file}\t${process.uptime().toFixed(1)}\n`),
