@@ -76,6 +76,7 @@ export {
   ensureFolder,
   privateMode,
   publicMode,
+  removeIfPresent,
   replaceFile,
   setMode,
   syncFolder,

@@ -3,6 +3,7 @@ import {
   chmodSync,
   closeSync,
   fchmodSync,
+  fchownSync,
   fsync,
   linkSync,
   mkdirSync,
@@ -28,8 +29,14 @@ export interface NewFile {
   readonly mode: number;
 }
 
+interface FileOwner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
 interface PathFile extends Omit<NewFile, 'name'> {
   readonly path: string;
+  readonly owner?: FileOwner | undefined;
 }
 
 /** Sets the permission bits of what is at `path`. */
@@ -88,14 +95,20 @@ export async function writeNewFile(path: string, content: string | Uint8Array, m
 /**
  * Writes a file in place of an existing file or symbolic link. Only replace a key by the same key with other
  * encryption.
+ * @param owner ignored if the process may not set it, or the file system has no owners
  * @throws PkiError `file-exists` for a device or a pipe, such as /dev/null
  */
-export async function replaceFile(path: string, content: string | Uint8Array, mode: number): Promise<void> {
+export async function replaceFile(
+  path: string,
+  content: string | Uint8Array,
+  mode: number,
+  owner?: FileOwner,
+): Promise<void> {
   if (await isNonRegularFile(path)) {
     const hint = 'use the path of a regular file';
     throw new PkiError('file-exists', `${path} is not a regular file and is not replaced`, { path, hint });
   }
-  await viaTemporary([{ path, content, mode }], renameSync);
+  await viaTemporary([{ path, content, mode, owner }], renameSync);
 }
 
 export const removeIfPresent = (path: string): Promise<void> =>
@@ -196,7 +209,8 @@ async function viaTemporary(
   const staged = files.map((file) => ({ ...file, temporaryPath: temporaryName(file.path) }));
   await withFileErrors('write', files[0].path, async () => {
     try {
-      for (const { temporaryPath, content, mode } of staged) await writeWhole(temporaryPath, content, mode);
+      for (const { temporaryPath, content, mode, owner } of staged)
+        await writeWhole(temporaryPath, content, mode, owner);
       if (files.length > 1) await syncFolder(folder);
       for (const { temporaryPath, path } of staged) place(temporaryPath, path);
       await syncFolder(folder);
@@ -212,14 +226,24 @@ const sync = (file: number): Promise<void> =>
   new Promise((resolve, reject) => fsync(file, (error) => (error === null ? resolve() : reject(error))));
 
 /** `wx` never follows an existing link. The mode is set on the open file, whatever the umask is. */
-async function writeWhole(path: string, content: string | Uint8Array, mode: number): Promise<void> {
+async function writeWhole(path: string, content: string | Uint8Array, mode: number, owner?: FileOwner): Promise<void> {
   const file = openSync(path, 'wx', privateMode);
   try {
     writeFileSync(file, content);
     fchmodSync(file, mode);
+    if (owner !== undefined) setOwnerIfAllowed(file, owner);
     await sync(file);
   } finally {
     closeSync(file);
+  }
+}
+
+function setOwnerIfAllowed(file: number, { uid, gid }: FileOwner): void {
+  try {
+    fchownSync(file, uid, gid);
+  } catch (error) {
+    // EINVAL: the owner is not mapped in this user namespace.
+    if (!['EPERM', 'EINVAL', 'ENOTSUP'].includes(errnoOf(error) ?? '')) throw error;
   }
 }
 

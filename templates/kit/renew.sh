@@ -29,6 +29,13 @@ user=$(id -un 2>/dev/null) || user=$uid
 if [ "$uid" = 0 ]; then units=/etc/systemd/system; else units=${XDG_CONFIG_HOME:-${HOME:-}/.config}/systemd/user; fi
 plist=${HOME:-}/Library/LaunchAgents/$job.plist
 
+# Gives the files that root creates to the kit's owner, whose job could not read them otherwise.
+give_to_owner() {
+  [ "$uid" = 0 ] && [ -n "$(find . -prune ! -user 0)" ] || return 0
+  chown -h "$(find . -prune -exec ls -ldn {} + | awk '{ print $3 ":" $4 }')" "$@" ||
+    warn "the owner of this kit may be unable to renew it; check the owner of its files"
+}
+
 # Repeats a command until it succeeds, for about $1 seconds.
 wait_until() {
   seconds=$1
@@ -236,6 +243,7 @@ fetch_update() {
   if [ ! -f portal.pub ]; then
     if [ -n "$pin" ]; then set -- -k --pinnedpubkey "sha256//$pin="; fi
     request "$work/key" "$@" "$url/renew/key"
+    give_to_owner "$work/key"
     mv "$work/key" portal.pub
   fi
   request "$work/nonce" -k "$url/renew/nonce"
@@ -264,6 +272,7 @@ install_update() {
   field ca >"$work/new/ca.crt"
   field certificate >"$work/certificate"
   chmod 644 "$work/new/ca.crt" "$work/certificate"
+  give_to_owner "$work/new/"* "$work/certificate"
   for file in "$name.env" "$name.ps1" README.md; do
     [ -f "./$file" ] || continue
     # The copy has the mode that the user gave the file.
@@ -277,7 +286,7 @@ install_update() {
   trap 'exit 1' HUP INT TERM
 }
 
-# Before any file is written, which the kit's owner could no longer read.
+# Checked first, so that a refused job changes nothing.
 for option in "$@"; do
   case $uid$option in 0--daily | 0--cron) check_root_job "$option" ;; esac
 done
@@ -290,7 +299,7 @@ while [ $# -gt 0 ]; do
     --if-due)
       if mv .first-run/requested .first-run/started 2>/dev/null; then report_first_run; exit; fi
       [ -e .reload-due ] || [ -z "$(find "./$name.crt" -mmin -1200)" ] || exit 0 ;;
-    --reload) printf '%s\n' "${2?needs a command}" >on-renew.sh; shift ;;
+    --reload) printf '%s\n' "${2?needs a command}" >on-renew.sh; give_to_owner on-renew.sh; shift ;;
     --portal) address=${2?needs an address}; shift ;;
     *) fail "unknown option $1; the beginning of renew.sh lists the options" 2 ;;
   esac
@@ -304,7 +313,7 @@ fetch_update
 install_update
 echo "renewed $name.crt; it is valid until $(openssl x509 -noout -enddate -in "./$name.crt" | cut -d= -f2)"
 field access | tr -d '\000-\011\013-\037' | awk '{ print "  " $0 }' >&2
-[ ! -f on-renew.sh ] || : >.reload-due
+if [ -f on-renew.sh ]; then : >.reload-due; give_to_owner .reload-due; fi
 result=0
 if [ -n "$daily" ]; then
   # The job's first run reloads; if it fails, that is left for below. `||` would disable -e in the subshell.

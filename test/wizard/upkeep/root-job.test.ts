@@ -2,7 +2,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, symlinkSync, writeFileSync
 import { join } from 'node:path';
 import { templateFile } from '#templates';
 import { checkRootJobDir, checkRootJobInput } from '../../../wizard/operations/upkeep/root-job.js';
-import { runReloadCommand, saveReloadCommand } from '../../../wizard/portal/client/renew.js';
+import { runReloadCommand, saveReloadCommand } from '../../../wizard/portal/client/reload.js';
 import { asRoot } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { temporaryFolder } from '../apply/folder.js';

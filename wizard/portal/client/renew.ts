@@ -1,26 +1,18 @@
 // Renews a client kit, on the machine of the user. templates/kit/renew.sh does the same without quorate.
 
-import { spawn } from 'node:child_process';
 import { randomUUID, X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import {
-  modeOf,
   parseCertificate,
-  pathExists,
-  privateMode,
-  publicMode,
   readCertificate,
   readCertificates,
   readPrivateKey,
   readText,
   readTextIfPresent,
   renewalTime,
-  replaceFile,
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
-import { findUserWritablePath } from '../../operations/upkeep/root-job.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
 import { type PortalAddress, parsePortalAddress, portalLink } from '../contact.js';
 import { renewalScripts } from '../kit.js';
@@ -33,10 +25,10 @@ import {
   verifyResponse,
 } from '../signed-renewal.js';
 import { parseResponse, type RawResponse, sendPortalRequest } from './http.js';
+import { updateKitFile } from './kit-file.js';
 
 /** Validates endpoints strictly, because they are written into files that a shell sources. */
 const endpointsPattern = /^https:\/\/[\w.:[\]-]+(,https:\/\/[\w.:[\]-]+)*$/;
-const reloadTimeoutMs = 5 * 60_000;
 
 /** Where the kit in a folder is renewed; undefined if it is not from a portal. */
 export async function readKitPortal(folder: string): Promise<PortalAddress | undefined> {
@@ -63,8 +55,7 @@ export async function renewKit(
   const files = update === undefined ? await fetchCertificate(kit, target) : await filesAfter(kit, update);
   const { notAfter } = parseCertificate(files.get(kit.certificate) ?? '', `the response of ${target.url}`);
   for (const [path, content] of files)
-    if (path === kit.certificate || (await readTextIfPresent(path)) !== content)
-      await replaceFile(path, content, (await modeOf(path)) ?? (path.endsWith('.crt') ? publicMode : privateMode));
+    if (path === kit.certificate || (await readTextIfPresent(path)) !== content) await updateKitFile(path, content);
   return { notAfter, access: update?.access.split('\n').filter(Boolean) ?? [] };
 }
 
@@ -137,32 +128,4 @@ function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: Ra
     'the portal does not renew this certificate: it has expired, was revoked, or its user is not in the store';
   const hint = `ask the administrator for a new invitation (quorate invite ${quoteShellIfNeeded(name)}), and join with ${out}`;
   throw new WizardError('not-invited', what, { hint });
-}
-
-const isWindows = process.platform === 'win32';
-const reloadFileIn = (folder: string): string => join(folder, isWindows ? 'on-renew.cmd' : 'on-renew.sh');
-
-export const saveReloadCommand = (folder: string, command: string): Promise<void> =>
-  replaceFile(reloadFileIn(folder), `${command}${isWindows ? '\r' : ''}\n`, privateMode);
-
-/** Runs the kit's reload command, if it has one. @throws WizardError `unverified` */
-export async function runReloadCommand(folder: string): Promise<void> {
-  const file = reloadFileIn(folder);
-  if (!(await pathExists(file))) return;
-  const writable = process.geteuid?.() === 0 ? await findUserWritablePath([file]) : undefined;
-  if (writable !== undefined)
-    throw new WizardError(
-      'unverified',
-      `the kit was renewed, but its reload command was not run as root, because another user can change ${writable}`,
-      { hint: "renew as the kit's owner, or allow only root to write there" },
-    );
-  const [shell, ...args] = isWindows ? (['cmd.exe', '/d', '/c', '.\\on-renew.cmd'] as const) : (['sh', file] as const);
-  const [code] = await once(
-    spawn(shell, args, { cwd: folder, stdio: ['ignore', 'inherit', 'inherit'], timeout: reloadTimeoutMs }),
-    'exit',
-  );
-  if (code !== 0)
-    throw new WizardError('unverified', `the kit was renewed, but the reload command in ${file} failed`, {
-      hint: 'correct it with --reload COMMAND',
-    });
 }

@@ -4,13 +4,8 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { usageError } from '../../../errors/usage.js';
 import { requireUser } from '../../../operations/users/add.js';
 import { verifyKeyPossession } from '../../../operations/users/approve.js';
-import {
-  readKitPortal,
-  renewalTimeOf,
-  renewKit,
-  runReloadCommand,
-  saveReloadCommand,
-} from '../../../portal/client/renew.js';
+import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../portal/client/reload.js';
+import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/renew.js';
 import { type PortalAddress, parsePortalAddress } from '../../../portal/contact.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { kitFiles } from '../../../workspace/layout.js';
@@ -64,17 +59,17 @@ const hourMs = 3_600_000;
 async function renewHere(context: Context, folder: string, portal: PortalAddress, watch: boolean): Promise<ExitCode> {
   const { terminal, signal, now } = context;
   for (;;) {
-    if (!watch || (await renewalTimeOf(folder)) <= now()) {
-      try {
+    try {
+      if (!watch || (await renewalTimeOf(folder)) <= now()) {
         const { notAfter, access } = await renewKit(folder, portal);
         terminal.done(`${folder} is valid until ${notAfter.toISOString()}`);
         for (const line of access) terminal.say(`  ${line.replace(/\p{C}/gu, '')}`);
         await runReloadCommand(folder);
-      } catch (error) {
-        // Retry while the portal is down, but fail immediately if the user was removed.
-        if (!watch || !(error instanceof WizardError) || error.code !== 'not-running') throw error;
-        terminal.say(`${error.message}; trying again in an hour`);
-      }
+      } else if (await isReloadDue(folder)) await runReloadCommand(folder);
+    } catch (error) {
+      // Retry while the portal is down or the reload command fails, but fail immediately if the user was removed.
+      if (!watch || !(error instanceof WizardError) || !['not-running', 'unverified'].includes(error.code)) throw error;
+      terminal.say(`${error.message}; trying again in an hour`);
     }
     if (!watch) return exitCodes.done;
     await delay(hourMs, undefined, { signal }).catch(() => undefined);
