@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
 import { checkRootJobDir, checkRootJobInput } from '../../../wizard/operations/upkeep/root-job.js';
@@ -50,7 +50,10 @@ test('root schedules no upkeep with a plan or passphrase file that another user 
 
 test('root runs no reload command that another user can change', async (t) => {
   const kit = temporaryFolder(t);
+  writeFileSync(join(kit, 'on-renew.sh'), '');
+  chmodSync(join(kit, 'on-renew.sh'), 0o666);
   await saveReloadCommand(kit, 'touch reloaded');
+  t.is(statSync(join(kit, 'on-renew.sh')).mode & 0o777, 0o600);
   for (const path of [kit, join(kit, 'on-renew.sh')]) {
     chownSync(path, nobody, 0);
     await t.throwsAsync(runReloadCommand(kit), { message: /another user can change/ });

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { pathExists, removeIfPresent } from '#pki';
+import { pathExists, privateMode, removeIfPresent } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { findUserWritablePath } from '../../operations/upkeep/root-job.js';
 import { updateKitFile } from './kit-file.js';
@@ -17,7 +17,7 @@ const dueMarkerIn = (folder: string): string => join(folder, '.reload-due');
 export const isReloadDue = (folder: string): Promise<boolean> => pathExists(dueMarkerIn(folder));
 
 export const saveReloadCommand = (folder: string, command: string): Promise<void> =>
-  updateKitFile(reloadFileIn(folder), `${command}${isWindows ? '\r' : ''}\n`);
+  updateKitFile(reloadFileIn(folder), `${command}${isWindows ? '\r' : ''}\n`, privateMode);
 
 /** Runs the kit's reload command, if it has one. @throws WizardError `unverified` */
 export async function runReloadCommand(folder: string): Promise<void> {
