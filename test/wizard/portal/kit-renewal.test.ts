@@ -58,10 +58,11 @@ judge(...tools).serial('user renew --watch retries a failed reload command, and 
   t.not((await runHere(['user', 'renew', kit.folder, '--reload', 'false'])).code, 0);
   const certificate = fileOf(kit, 'ann.crt');
 
-  const failing = watch('touch tried; false');
+  const failing = watch('touch tried; sleep 1; false');
   await until('the reload command has run', () => has('tried'));
-  failing.kill('SIGTERM');
-  t.regex((await failing.ended).stderr, /reload command .* failed; trying again in an hour/);
+  // Unlike SIGTERM, this lets the command report the attempt.
+  failing.kill('SIGINT');
+  t.regex((await failing.ended).stderr, /reload command .* failed; trying again in an hour\nhint: correct it/);
 
   watch('touch reloaded');
   await until('the reload has succeeded', () => has('reloaded') && !has('.reload-due'));

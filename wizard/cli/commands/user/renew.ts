@@ -70,6 +70,7 @@ async function renewHere(context: Context, folder: string, portal: PortalAddress
       // Retry while the portal is down or the reload command fails, but fail immediately if the user was removed.
       if (!watch || !(error instanceof WizardError) || !['not-running', 'unverified'].includes(error.code)) throw error;
       terminal.say(`${error.message}; trying again in an hour`);
+      if (error.hint !== undefined) terminal.hint(error.hint);
     }
     if (!watch) return exitCodes.done;
     await delay(hourMs, undefined, { signal }).catch(() => undefined);
