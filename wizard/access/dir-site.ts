@@ -2,14 +2,14 @@
 
 import type { EtcdClient } from '#cluster';
 import type { Plan } from '../plan/plan.js';
-import { withExistingPortal } from '../portal/records/existing-portal.js';
-import { eventsOnlyInStore } from '../portal/records/history.js';
-import { readRoster } from '../portal/records/roster.js';
-import { openPortalStore, synchronizeHistory } from '../portal/records/synchronize.js';
 import { type AccessFacts, type Authorities, byName, planFacts } from './desired/facts.js';
 import { type AccessHistory, mergeHistories } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
 import { accessLog } from './history/log.js';
+import { withExistingPortal } from './records/existing-portal.js';
+import { eventsOnlyInStore } from './records/history.js';
+import { readRoster } from './records/roster.js';
+import { openPortalStore, synchronizeHistory } from './records/synchronize.js';
 import { type AccessSite, readAccessFacts } from './sync.js';
 
 export interface DirSiteOptions {

@@ -8,11 +8,11 @@ import * as z from 'zod';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 import { readTextIfPresent } from '#pki';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
-import { EncryptedStore, storeCallOptions } from '../portal/records/sealed.js';
 import { memberFolder, upkeepFiles } from '../workspace/layout.js';
 import { hasEnded } from './desired/user.js';
 import { type AccessHistory, eventSchema } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
+import { EncryptedStore, storeCallOptions } from './records/sealed.js';
 import { type AccessStep, flattenPhases } from './steps.js';
 import { applyAccessChange, planAccessChange } from './sync.js';
 

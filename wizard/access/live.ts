@@ -1,6 +1,6 @@
 import { ClusterError, type EtcdClient } from '#cluster';
 import { mapConcurrent } from '../execution/concurrent.js';
-import { listPortalUserNames } from '../portal/records/people.js';
+import { listPortalUserNames } from './records/people.js';
 import { fromStoredPermission, type Permission } from './rights.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 

@@ -3,8 +3,6 @@
 import type { EtcdClient } from '#cluster';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { type PortalUser, readPortalRecords, replacePortalRecord } from '../portal/records/people.js';
-import type { EncryptedStore } from '../portal/records/sealed.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
 import type { AccessFacts, Authorities } from './desired/facts.js';
 import type { AccessFilter } from './desired/filter.js';
@@ -14,6 +12,8 @@ import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './histor
 import { accessLog } from './history/log.js';
 import { type AccessScope, readAccess } from './live.js';
 import { applyAccess } from './reconcile.js';
+import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
+import type { EncryptedStore } from './records/sealed.js';
 import { type AccessPhase, planAccessPhases } from './steps.js';
 
 /** What one party knows about access, and where it logs. */

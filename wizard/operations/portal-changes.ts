@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { findExistingPortalFolder } from '../access/records/existing-portal.js';
 import type { Plan } from '../plan/plan.js';
-import { findExistingPortalFolder } from '../portal/records/existing-portal.js';
 import { portalFiles, portalFolder } from '../workspace/layout.js';
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */

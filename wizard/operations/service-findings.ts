@@ -1,11 +1,11 @@
 // What has to run besides the members: certificate renewal, and the portal.
 
 import { PkiError } from '#pki';
+import { isPortalRunning } from '../access/records/synchronize.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../doctor/finding.js';
 import { WizardError } from '../errors/errors.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
 import { portalUrl } from '../plan/plan.js';
-import { isPortalRunning } from '../portal/records/synchronize.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../workspace/session.js';
 import { portalPlacementAdvice } from './portal-placement.js';

@@ -5,10 +5,10 @@ import { byName } from '../access/desired/facts.js';
 import { hasEnded } from '../access/desired/user.js';
 import { publishEndDatesFromPortal } from '../access/end-dates.js';
 import { accessLog, type Claim } from '../access/history/log.js';
+import { predatesRemoval, timeAfterRemovals } from '../access/records/revocations.js';
 import { flattenPhases } from '../access/steps.js';
 import { type AccessSite, findPendingUsers, syncAccess } from '../access/sync.js';
 import type { PortalBase } from './base.js';
-import { predatesRemoval, timeAfterRemovals } from './records/revocations.js';
 
 const timeoutMs = 60_000;
 

@@ -5,12 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { byName } from '../access/desired/facts.js';
 import { adoptionEvents, newestAccount } from '../access/desired/sign-in.js';
 import { accessLog } from '../access/history/log.js';
-import { readRecordFacts } from '../access/sync.js';
-import { WizardError } from '../errors/errors.js';
-import { mapConcurrent } from '../execution/concurrent.js';
-import type { PortalAccess } from './access.js';
-import type { PortalBase } from './base.js';
-import type { AccountFiles } from './records/account-files.js';
+import type { AccountFiles } from '../access/records/account-files.js';
 import {
   accountKey,
   isFromAccessRequest,
@@ -18,8 +13,13 @@ import {
   readPortalRecords,
   replacePortalRecord,
   unreadableRecordRevision,
-} from './records/people.js';
-import { recordKeyId } from './records/sealed.js';
+} from '../access/records/people.js';
+import { recordKeyId } from '../access/records/sealed.js';
+import { readRecordFacts } from '../access/sync.js';
+import { WizardError } from '../errors/errors.js';
+import { mapConcurrent } from '../execution/concurrent.js';
+import type { PortalAccess } from './access.js';
+import type { PortalBase } from './base.js';
 
 type Context = PortalBase & { readonly access: PortalAccess };
 

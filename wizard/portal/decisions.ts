@@ -5,19 +5,19 @@ import { roleRequestObstacle } from '../access/desired/role-request.js';
 import { publishEndDatesFromPortal } from '../access/end-dates.js';
 import type { NewAccessEvent } from '../access/history/events.js';
 import { accessLog } from '../access/history/log.js';
-import { type AccessSite, readAccessFacts, syncAccess } from '../access/sync.js';
-import { WizardError } from '../errors/errors.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import type { DecisionContext } from './records/decisions.js';
+import type { DecisionContext } from '../access/records/decisions.js';
 import {
   type AccessRequestTerms,
   type InvitationWithId,
   invitationDigest,
   PortalRecords,
-} from './records/invitations.js';
-import { checkNameIsFree } from './records/names.js';
-import { predatesRemoval, timeAfterRemoval, timeAfterRemovals } from './records/revocations.js';
-import { storeCallOptions } from './records/sealed.js';
+} from '../access/records/invitations.js';
+import { checkNameIsFree } from '../access/records/names.js';
+import { predatesRemoval, timeAfterRemoval, timeAfterRemovals } from '../access/records/revocations.js';
+import { storeCallOptions } from '../access/records/sealed.js';
+import { type AccessSite, readAccessFacts, syncAccess } from '../access/sync.js';
+import { WizardError } from '../errors/errors.js';
+import { rootUserAndRole } from '../plan/plan.js';
 
 const timeoutMs = 30_000;
 

@@ -2,11 +2,11 @@ import { createPrivateKey } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClientAuthority, isKeyPair, readCertificates, readRevocationList, readText } from '#pki';
+import { deriveRecordKey } from '../access/records/sealed.js';
 import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors/errors.js';
 import { portalFiles, providerCaFile } from '../workspace/layout.js';
 import { type PortalEndpoint, readPortalEndpoint } from './contact.js';
-import { deriveRecordKey } from './records/sealed.js';
 import { deriveSigningKey, type SigningKey } from './signed-renewal.js';
 
 /** The content of the portal's folder at one time. */

@@ -7,8 +7,8 @@ import {
 } from '../access/history/events.js';
 import type { HistoryFile } from '../access/history/file.js';
 import { activeGrants, type RoleGrant } from '../access/history/grants.js';
-import { exchangeEvents, storeEvents } from './records/history.js';
-import type { EncryptedStore } from './records/sealed.js';
+import { exchangeEvents, storeEvents } from '../access/records/history.js';
+import type { EncryptedStore } from '../access/records/sealed.js';
 
 /** The running portal's copy of the access history. */
 export class PortalHistory {

@@ -1,15 +1,15 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterError } from '#cluster';
 import { accessLog } from '../access/history/log.js';
+import { deviceIdOf } from '../access/records/devices.js';
+import type { IssuedCertificate } from '../access/records/invitations.js';
+import { enrolmentTime } from '../access/records/revocations.js';
+import { recordKeyId, storeCallOptions } from '../access/records/sealed.js';
 import { type EffectivePermissions, readRolePermissions } from '../access/rights.js';
 import type { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatTimestamp } from '../text/shown.js';
 import type { PortalContext } from './context.js';
-import { deviceIdOf } from './records/devices.js';
-import type { IssuedCertificate } from './records/invitations.js';
-import { enrolmentTime } from './records/revocations.js';
-import { recordKeyId, storeCallOptions } from './records/sealed.js';
 
 type Origin = Pick<IssuedCertificate, 'name' | 'at' | 'enrolledAt' | 'account' | 'deviceName'> & {
   readonly minutes?: number | undefined;

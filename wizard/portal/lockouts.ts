@@ -1,6 +1,11 @@
 import { join } from 'node:path';
 import { authorityState, type Ledger, rootOf } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { certificateDeviceId } from '../access/records/devices.js';
+import type { IssuedCertificate } from '../access/records/invitations.js';
+import { isFromAccessRequest } from '../access/records/people.js';
+import { predatesRemoval } from '../access/records/revocations.js';
+import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
 import { validUserCertificates } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
@@ -8,11 +13,6 @@ import { withDirLedger } from '../workspace/authority.js';
 import { portalFolder } from '../workspace/layout.js';
 import { listCaFolders } from '../workspace/rotation-stage.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
-import { certificateDeviceId } from './records/devices.js';
-import type { IssuedCertificate } from './records/invitations.js';
-import { isFromAccessRequest } from './records/people.js';
-import { predatesRemoval } from './records/revocations.js';
-import { hasPortal, synchronizePortal } from './records/synchronize.js';
 import { scriptUpgradeCommand } from './script.js';
 
 // Which users of the portal lose access when the old CA is dropped.

@@ -1,8 +1,13 @@
+import {
+  certificateDeviceId,
+  latestCertificateByDevice,
+  obsoleteRecords,
+  renewableUntil,
+} from '../access/records/devices.js';
+import type { IssuedCertificate, PortalRecords } from '../access/records/invitations.js';
+import type { Journal } from '../access/records/journal.js';
+import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../access/records/revocations.js';
 import type { PortalSettings } from '../plan/plan.js';
-import { certificateDeviceId, latestCertificateByDevice, obsoleteRecords, renewableUntil } from './records/devices.js';
-import type { IssuedCertificate, PortalRecords } from './records/invitations.js';
-import type { Journal } from './records/journal.js';
-import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './records/revocations.js';
 import { certificateRejectedError } from './refused.js';
 
 interface RegisterOptions {

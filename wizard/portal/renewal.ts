@@ -1,5 +1,9 @@
 import { createHmac, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { dayMs, parseCertificate } from '#pki';
+import { certificateDeviceId, deviceIdOf } from '../access/records/devices.js';
+import type { IssuedCertificate } from '../access/records/invitations.js';
+import { isFromAccessRequest } from '../access/records/people.js';
+import { recordKeyId } from '../access/records/sealed.js';
 import { WizardError } from '../errors/errors.js';
 import { portalLink } from './contact.js';
 import type { PortalContext } from './context.js';
@@ -8,10 +12,6 @@ import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
 import type { PortalFiles } from './files.js';
 import { issueUserCertificate, readUserPermissions } from './issuing.js';
 import { describeAccess } from './kit.js';
-import { certificateDeviceId, deviceIdOf } from './records/devices.js';
-import type { IssuedCertificate } from './records/invitations.js';
-import { isFromAccessRequest } from './records/people.js';
-import { recordKeyId } from './records/sealed.js';
 import { certificateRejectedError } from './refused.js';
 import { type KitUpdate, renewalRequestText, signResponse, verifyTextSignature } from './signed-renewal.js';
 

@@ -1,10 +1,10 @@
 import { createPublicKey } from 'node:crypto';
 import { EtcdClient } from '#cluster';
 import { dayMs, generateKey, keyToPem } from '#pki';
+import { PortalRecords } from '../access/records/invitations.js';
+import { EncryptedStore } from '../access/records/sealed.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import type { PortalFiles } from './files.js';
-import { PortalRecords } from './records/invitations.js';
-import { EncryptedStore } from './records/sealed.js';
 
 /** The portal's own certificate is replaced after half of this time. */
 const ownDays = 1;

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { journalFolderIn } from '../../../wizard/portal/records/journal.js';
+import { journalFolderIn } from '../../../wizard/access/records/journal.js';
 import { Portal } from '../../../wizard/portal/server/portal.js';
 import { servePortal } from '../../../wizard/portal/server/server.js';
 import { freePort } from '../../ports.js';

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { rootUserAndRole } from '../../plan/plan.js';
-import { newPortalUser, type PortalUser } from '../../portal/records/people.js';
 import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
+import { newPortalUser, type PortalUser } from '../records/people.js';
 import type { UsersAndRoles } from '../users-and-roles.js';
 import { type AccessFacts, allNames } from './facts.js';
 import { type AccessFilter, isExact } from './filter.js';

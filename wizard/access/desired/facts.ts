@@ -1,8 +1,8 @@
 // The inputs of every decision about access.
 
 import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.js';
-import type { PortalUser } from '../../portal/records/people.js';
 import { type AccessLog, accessLog } from '../history/log.js';
+import type { PortalUser } from '../records/people.js';
 import type { Permission } from '../rights.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../users-and-roles.js';
 

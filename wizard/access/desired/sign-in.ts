@@ -1,9 +1,9 @@
 // Decisions about users of single sign-on. Pure.
 
 import type { SignInSettings } from '../../plan/plan.js';
-import { accountKey, type PortalUser, rolesOfGroups } from '../../portal/records/people.js';
 import type { NewAccessEvent } from '../history/events.js';
 import { unloggedUser } from '../history/log.js';
+import { accountKey, type PortalUser, rolesOfGroups } from '../records/people.js';
 import type { AccessFacts } from './facts.js';
 import { isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
 

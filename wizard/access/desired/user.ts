@@ -2,8 +2,8 @@
 
 import { hash } from 'node:crypto';
 import { grantExpiry, parseExpiry } from '../../plan/until.js';
-import { accountKey, isFromAccessRequest, type PortalUser } from '../../portal/records/people.js';
 import { type Claim, type LoggedUser, type Owner, unloggedUser } from '../history/log.js';
+import { accountKey, isFromAccessRequest, type PortalUser } from '../records/people.js';
 import type { AccessFacts, Removal } from './facts.js';
 
 export interface Grant {

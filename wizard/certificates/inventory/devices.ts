@@ -2,11 +2,11 @@
 
 import type { AccessHistory } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
+import { certificateDeviceId, type Device, listDevices } from '../../access/records/devices.js';
+import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.js';
+import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
-import { certificateDeviceId, type Device, listDevices } from '../../portal/records/devices.js';
-import type { IssuedCertificate, PortalRecords } from '../../portal/records/invitations.js';
-import { hasPortal, withPortalRecords } from '../../portal/records/synchronize.js';
 import { quoteIfNeeded } from '../../text/shown.js';
 import { dueTime, type InventoryContext, type Observation, parseValidity, type Validity } from './entry.js';
 import { unobserved } from './unobserved.js';

@@ -3,13 +3,13 @@ import { computeDrift, isDrifted, type LiveAccess, readLiveAccess } from '../../
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
 import { type ApplyOptions, type ApplyStep, applyArtifacts as applyPlan } from '../../apply/apply.js';
 import { artifactTitle, handlerOf } from '../../artifacts/kinds.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { migratePortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
-import { synchronizePortal } from '../../portal/records/synchronize.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withRootClient } from '../../store/client.js';
 import { pluralize } from '../../text/shown.js';

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { isPortalRunning } from '../../access/records/synchronize.js';
 import { computePendingSteps } from '../../apply/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
@@ -13,7 +14,6 @@ import {
 import { importOtherCaRevocations } from '../../operations/deploy/recover.js';
 import { portalPlacementAdvice } from '../../operations/portal-placement.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { isPortalRunning } from '../../portal/records/synchronize.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';

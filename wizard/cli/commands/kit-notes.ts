@@ -1,6 +1,6 @@
 import { approvedUsers } from '../../access/history/log.js';
+import { readPortalUsers } from '../../access/records/synchronize.js';
 import { invitedUsersOf, type Plan } from '../../plan/plan.js';
-import { readPortalUsers } from '../../portal/records/synchronize.js';
 
 // What users have to do when their client kits have changed.
 

@@ -1,7 +1,7 @@
 import { detectAccessDrift, isDrifted } from '../../access/drift.js';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { type ApplyStep, computePendingChanges } from '../../apply/apply.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
-import { usersMissingFromPlan } from '../../portal/records/roster.js';
 import { pluralize, quoteIfNeeded } from '../../text/shown.js';
 import type { Style } from '../layout.js';
 import type { Terminal } from '../terminal.js';

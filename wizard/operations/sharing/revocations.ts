@@ -2,9 +2,9 @@
 
 import { join } from 'node:path';
 import { authorityFiles, PkiError, pathExists, type RevocationEntry, readText } from '#pki';
+import { recordedRoster, writeRoster } from '../../access/records/roster.js';
 import { updateCrl } from '../../certificates/revoking.js';
 import { parsePlanText } from '../../plan/parse.js';
-import { recordedRoster, writeRoster } from '../../portal/records/roster.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { readCrlSummary } from '../../workspace/authority-history.js';
 import { pkiFolder, planFile } from '../../workspace/layout.js';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { earlyRenewalTime, PkiError, readCertificate } from '#pki';
+import { synchronizePortal } from '../../access/records/synchronize.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { portalArtifacts } from '../../artifacts/portal.js';
 import { readPkiState } from '../../artifacts/reference.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
-import { synchronizePortal } from '../../portal/records/synchronize.js';
 import { revokeCertificatesOfRemovedUsers } from '../users/revoke.js';
 import type { UpkeepJob } from './task.js';
 

@@ -10,6 +10,7 @@ import { publishEndDatesFromDir } from '../../access/end-dates.js';
 import { unknownAuthor } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
+import { type RemovedUser, readRoster } from '../../access/records/roster.js';
 import { formatAccessSteps } from '../../access/step-lines.js';
 import { flattenPhases } from '../../access/steps.js';
 import {
@@ -19,7 +20,6 @@ import {
   planAccessChange,
   syncAccess,
 } from '../../access/sync.js';
-import { type RemovedUser, readRoster } from '../../portal/records/roster.js';
 
 export interface GrantsJob extends Omit<DirSiteOptions, 'copies'> {
   readonly now: Date;

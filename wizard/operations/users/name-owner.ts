@@ -3,12 +3,12 @@
 import { quoteShellIfNeeded } from '#templates';
 import { activeGrants } from '../../access/history/grants.js';
 import { approvedUsers } from '../../access/history/log.js';
+import { isFromAccessRequest } from '../../access/records/people.js';
+import { predatesRemoval } from '../../access/records/revocations.js';
+import { recordedRoster } from '../../access/records/roster.js';
+import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { WizardError } from '../../errors/errors.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { isFromAccessRequest } from '../../portal/records/people.js';
-import { predatesRemoval } from '../../portal/records/revocations.js';
-import { recordedRoster } from '../../portal/records/roster.js';
-import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
 
 type Owner = 'sign-in' | 'request';
 

@@ -2,14 +2,14 @@ import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#clu
 import { openHistoryFile } from '../../access/history/file.js';
 import { approvedUsers } from '../../access/history/log.js';
 import { deleteUser } from '../../access/reconcile.js';
+import { syncPortalRecords } from '../../access/records/administration.js';
+import { deletePortalUserRecord } from '../../access/records/people.js';
+import { readRoster } from '../../access/records/roster.js';
 import { readRolePermissions } from '../../access/rights.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { syncPortalRecords } from '../../portal/records/administration.js';
-import { deletePortalUserRecord } from '../../portal/records/people.js';
-import { readRoster } from '../../portal/records/roster.js';
 import { restartMembers, resumeRestart } from '../../rollout/deliver.js';
 import { withRootClient } from '../../store/client.js';
 import type { PassphraseSource } from '../../workspace/authority.js';

@@ -2,10 +2,8 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
-import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
-import { certificateDeviceId, type Device } from '../../portal/records/devices.js';
-import { predatesRemoval, removalTime } from '../../portal/records/revocations.js';
+import { certificateDeviceId, type Device } from '../../access/records/devices.js';
+import { predatesRemoval, removalTime } from '../../access/records/revocations.js';
 import {
   plannedUsers,
   type RemovedUser,
@@ -14,8 +12,10 @@ import {
   type UserRoster,
   usersMissingFromPlan,
   writeRoster,
-} from '../../portal/records/roster.js';
-import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
+} from '../../access/records/roster.js';
+import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
+import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
 import { type AuthorityContext, withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';

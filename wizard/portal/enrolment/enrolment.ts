@@ -1,12 +1,12 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { keyMatchesCertificate, PkiError, parseCertificate, shortFingerprint } from '#pki';
+import { deviceIdOf } from '../../access/records/devices.js';
+import type { Invitation, IssuedCertificate } from '../../access/records/invitations.js';
+import { storeCallOptions } from '../../access/records/sealed.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { issueUserCertificate, readUserPermissions } from '../issuing.js';
 import { describeAccess, renderKitFiles } from '../kit.js';
-import { deviceIdOf } from '../records/devices.js';
-import type { Invitation, IssuedCertificate } from '../records/invitations.js';
-import { storeCallOptions } from '../records/sealed.js';
 import { EnrolmentError, invitationEndedError } from '../refused.js';
 import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
 import type { Admission } from './method.js';

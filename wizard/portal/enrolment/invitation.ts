@@ -1,9 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { applyDecisions } from '../../access/records/decisions.js';
+import {
+  type Invitation,
+  invitationDigest,
+  maxCodeTries,
+  type PortalRecords,
+} from '../../access/records/invitations.js';
+import { predatesRemoval } from '../../access/records/revocations.js';
 import { codeMatches, dummyCodeHash, ticketMatches } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { applyDecisions } from '../records/decisions.js';
-import { type Invitation, invitationDigest, maxCodeTries, type PortalRecords } from '../records/invitations.js';
-import { predatesRemoval } from '../records/revocations.js';
 import { EnrolmentError, invitationEndedError } from '../refused.js';
 import type { Admission, EnrolmentMethod } from './method.js';
 import type { SerialQueue } from './turns.js';

@@ -1,7 +1,7 @@
+import type { Invitation, InvitationWithId } from '../../access/records/invitations.js';
+import { timeAfterRemoval } from '../../access/records/revocations.js';
 import { dummyCodeHash, newId } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import type { Invitation, InvitationWithId } from '../records/invitations.js';
-import { timeAfterRemoval } from '../records/revocations.js';
 
 /**
  * A way to get a first certificate: an invitation, an access request, single sign-on, or the token of a CI job. Each ends in the same

@@ -1,5 +1,8 @@
 import { dayMs, looksLikeHost } from '#pki';
 import { roleRequestObstacle } from '../../access/desired/role-request.js';
+import { applyDecisions, isAwaitingApproval } from '../../access/records/decisions.js';
+import type { AccessRequestTerms } from '../../access/records/invitations.js';
+import { checkNameIsFree, nameTakenError } from '../../access/records/names.js';
 import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
@@ -7,9 +10,6 @@ import { parseExpiry } from '../../plan/until.js';
 import { quoteValue } from '../../text/shown.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { applyDecisions, isAwaitingApproval } from '../records/decisions.js';
-import type { AccessRequestTerms } from '../records/invitations.js';
-import { checkNameIsFree, nameTakenError } from '../records/names.js';
 import { EnrolmentError } from '../refused.js';
 import type { RoleRequest } from '../signed-renewal.js';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';

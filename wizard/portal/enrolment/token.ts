@@ -9,13 +9,13 @@ import {
   jwtVerify,
 } from 'jose';
 import * as z from 'zod';
+import { findPortalUser } from '../../access/records/people.js';
 import { WizardError } from '../../errors/errors.js';
 import { missingOwnerClaims } from '../../plan/job-claims.js';
 import type { JobSettings } from '../../plan/plan.js';
 import { quoteValue } from '../../text/shown.js';
 import type { PortalContext } from '../context.js';
 import { readUserPermissions } from '../issuing.js';
-import { findPortalUser } from '../records/people.js';
 import { EnrolmentError } from '../refused.js';
 import { claimAt, claimValues } from './claims.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';

@@ -6,6 +6,8 @@ import { type RoleReport, roleRemarks, type UserReport } from '../../access/desi
 import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
 import { groupByUser } from '../../access/history/grants.js';
 import { describeEvent } from '../../access/history/words.js';
+import type { Device } from '../../access/records/devices.js';
+import { describeProof, type InvitationWithId } from '../../access/records/invitations.js';
 import { effectiveRolePermissions, type UsersAndRoles } from '../../access/users-and-roles.js';
 import { html, type Markup } from '../../pages/page.js';
 import { rootUserAndRole } from '../../plan/plan.js';
@@ -13,8 +15,6 @@ import { formatTimestamp, pluralize } from '../../text/shown.js';
 import { basePathOf } from '../contact.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
-import type { Device } from '../records/devices.js';
-import { describeProof, type InvitationWithId } from '../records/invitations.js';
 import { portalPage } from './pages.js';
 
 const rowsPerPage = 50;

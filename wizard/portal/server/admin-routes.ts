@@ -4,15 +4,15 @@ import { reportAccess } from '../../access/desired/report.js';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
 import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
+import { applyDecisions, type DecisionContext, isPending } from '../../access/records/decisions.js';
+import { listDevices } from '../../access/records/devices.js';
+import type { InvitationWithId } from '../../access/records/invitations.js';
 import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors/errors.js';
 import { basePathOf } from '../contact.js';
 import { approveInvitation, withdrawInvitation } from '../decisions.js';
 import { sanitizeText } from '../enrolment/enrolment.js';
 import { maxReasonLength, parseEndDate } from '../enrolment/request.js';
-import { applyDecisions, type DecisionContext, isPending } from '../records/decisions.js';
-import { listDevices } from '../records/devices.js';
-import type { InvitationWithId } from '../records/invitations.js';
 import { type AdminView, adminLinkPage, historyPage, peoplePage, rolesPage } from './admin-pages.js';
 import { sessionLifetimeMs } from './administrators.js';
 import {

@@ -1,9 +1,9 @@
 import { isSignedBy, parseCertificate } from '#pki';
+import { redeemAdminLink } from '../../access/records/admin-links.js';
+import { recordKeyId } from '../../access/records/sealed.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import type { PortalContext } from '../context.js';
 import { readUserPermissions } from '../issuing.js';
-import { redeemAdminLink } from '../records/admin-links.js';
-import { recordKeyId } from '../records/sealed.js';
 import { certificateRejectedError, EnrolmentError } from '../refused.js';
 import { type Caller, isIssuedByPortal } from '../renewal.js';
 import { Sessions } from '../sessions.js';

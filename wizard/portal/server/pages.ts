@@ -1,6 +1,7 @@
 // The portal's pages for users. They load nothing from elsewhere; their script is browser/join.ts.
 
 import { dailyRenewalCommands } from '#templates';
+import { storeCallOptions } from '../../access/records/sealed.js';
 import { readRolePermissions } from '../../access/rights.js';
 import { html, type Markup, renderPage } from '../../pages/page.js';
 import { basePathOf, portalLink } from '../contact.js';
@@ -9,7 +10,6 @@ import { maxReasonLength, requestsDisabledError } from '../enrolment/request.js'
 import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
-import { storeCallOptions } from '../records/sealed.js';
 import { joinCommandLine } from '../script.js';
 
 /** Sent with every page: only the portal's own script runs, and no other site can show the page in a frame. */

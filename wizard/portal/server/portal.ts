@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import { PkiError } from '#pki';
+import { Journal, journalFolderFor } from '../../access/records/journal.js';
+import { recordKeyId } from '../../access/records/sealed.js';
 import { PortalAccess } from '../access.js';
 import { SignInAccounts } from '../accounts.js';
 import type { Log } from '../base.js';
@@ -11,8 +13,6 @@ import type { SignInMethod } from '../enrolment/sign-in/sign-in.js';
 import type { TokenMethod } from '../enrolment/token.js';
 import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.js';
 import { PortalHistory } from '../history.js';
-import { Journal, journalFolderFor } from '../records/journal.js';
-import { recordKeyId } from '../records/sealed.js';
 import { CertificateRegistry } from '../register.js';
 import { RenewalService } from '../renewal.js';
 import { type ConnectedStore, StoreConnection } from '../store-connection.js';

@@ -2,17 +2,17 @@ import { buffer } from 'node:stream/consumers';
 import * as z from 'zod';
 import { publicMode, shortFingerprint } from '#pki';
 import { templateFile } from '#templates';
-import { WizardError } from '../../errors/errors.js';
-import { streamTar, type TarEntry } from '../../packaging/tar.js';
-import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
-import type { Requester } from '../enrolment/request.js';
 import {
   decryptExchangeRequest,
   encryptExchangeResponse,
   exchangePath,
   historyDigest,
   signInDigest,
-} from '../records/exchange.js';
+} from '../../access/records/exchange.js';
+import { WizardError } from '../../errors/errors.js';
+import { streamTar, type TarEntry } from '../../packaging/tar.js';
+import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
+import type { Requester } from '../enrolment/request.js';
 import { EnrolmentError } from '../refused.js';
 import { joinScript } from '../script.js';
 import { noncePath, roleRequestPath, roleRequestText, signedRenewalPath } from '../signed-renewal.js';

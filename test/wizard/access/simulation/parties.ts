@@ -15,16 +15,16 @@ import {
   stampEvents,
 } from '../../../../wizard/access/history/events.js';
 import { accessLog } from '../../../../wizard/access/history/log.js';
-import { type AccessStep, flattenPhases, planAccessPhases } from '../../../../wizard/access/steps.js';
-import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
-import { accountKey, isFromAccessRequest, type PortalUser } from '../../../../wizard/portal/records/people.js';
+import { accountKey, isFromAccessRequest, type PortalUser } from '../../../../wizard/access/records/people.js';
 import {
   mergeRevocations,
   noRevocations,
   removalTime,
   timeAfterRemovals,
-} from '../../../../wizard/portal/records/revocations.js';
-import type { RemovedUser } from '../../../../wizard/portal/records/roster.js';
+} from '../../../../wizard/access/records/revocations.js';
+import type { RemovedUser } from '../../../../wizard/access/records/roster.js';
+import { type AccessStep, flattenPhases, planAccessPhases } from '../../../../wizard/access/steps.js';
+import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
 import type { FakeStore } from './store.js';
 
 export interface Surroundings {

@@ -3,9 +3,9 @@ import { eventColumns, grantColumns, toCsv } from '../../../access/history/csv.j
 import type { AccessHistory } from '../../../access/history/events.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
 import { describeEvent } from '../../../access/history/words.js';
+import { synchronizeHistory } from '../../../access/records/synchronize.js';
 import { usageError } from '../../../errors/usage.js';
 import { expiryRule, parseExpiry } from '../../../plan/until.js';
-import { synchronizeHistory } from '../../../portal/records/synchronize.js';
 import { didYouMean } from '../../../text/nearest.js';
 import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import type { Context } from '../command.js';

@@ -9,11 +9,11 @@ import {
   type SerialReservation,
   stateOf,
 } from '#pki';
+import { syncPortalRecordsInDir } from '../../../access/records/administration.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import { formatWarnings, type InventoryEntry } from '../../../certificates/inventory/entry.js';
 import type { Finding } from '../../../errors/finding.js';
 import { unknownChoiceFinding, usageErrorFromFindings } from '../../../errors/usage.js';
-import { syncPortalRecordsInDir } from '../../../portal/records/administration.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import type { TableCell } from '../../terminal.js';

@@ -9,6 +9,10 @@ import {
   revocationReasons,
   stateOf,
 } from '#pki';
+import { syncPortalRecords } from '../../../access/records/administration.js';
+import { certificateDeviceId } from '../../../access/records/devices.js';
+import type { IssuedCertificate } from '../../../access/records/invitations.js';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import type { RevocationResult } from '../../../certificates/revoking.js';
 import {
@@ -20,10 +24,6 @@ import {
 } from '../../../certificates/revoking.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { syncPortalRecords } from '../../../portal/records/administration.js';
-import { certificateDeviceId } from '../../../portal/records/devices.js';
-import type { IssuedCertificate } from '../../../portal/records/invitations.js';
-import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedgers } from '../../../workspace/authority.js';

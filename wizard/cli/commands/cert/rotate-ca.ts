@@ -1,8 +1,8 @@
+import { syncPortalRecords } from '../../../access/records/administration.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
-import { syncPortalRecords } from '../../../portal/records/administration.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import {
   type RotationStage,

@@ -1,8 +1,8 @@
 import { currentUsername } from '#pki';
+import { adminLinkMinutes, createAdminLink } from '../../../access/records/admin-links.js';
+import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../access/records/synchronize.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalUrl } from '../../../plan/plan.js';
-import { adminLinkMinutes, createAdminLink } from '../../../portal/records/admin-links.js';
-import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../portal/records/synchronize.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';

@@ -1,8 +1,8 @@
+import { findExistingPortalFolder } from '../../../access/records/existing-portal.js';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { readPortalFile } from '../../../artifacts/portal.js';
 import type { Plan } from '../../../plan/plan.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
-import { findExistingPortalFolder } from '../../../portal/records/existing-portal.js';
-import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { scriptUpgradeCommand } from '../../../portal/script.js';
 import type { Context } from '../command.js';
 

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { readText, readTextIfPresent } from '#pki';
+import { rolesOfGroups } from '../../../access/records/people.js';
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import type { Plan, SignInSettings } from '../../../plan/plan.js';
@@ -16,7 +17,6 @@ import {
   userNameFromClaims,
 } from '../../../portal/enrolment/sign-in/account.js';
 import { OidcProvider } from '../../../portal/enrolment/sign-in/provider.js';
-import { rolesOfGroups } from '../../../portal/records/people.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';

@@ -3,15 +3,15 @@
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
+import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireRole } from '../../../operations/roles.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { parseExpiry } from '../../../plan/until.js';
 import { approveInvitation, withdrawInvitation } from '../../../portal/decisions.js';
-import { pendingInvitations, withDecisionContext } from '../../../portal/records/administration.js';
-import { describeProof, type InvitationWithId } from '../../../portal/records/invitations.js';
-import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
+import type { Device } from '../../../access/records/devices.js';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { revokeDevice } from '../../../operations/users/revoke.js';
 import { readPortalEndpoint } from '../../../portal/contact.js';
-import type { Device } from '../../../portal/records/devices.js';
-import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { scriptUpgradeCommand } from '../../../portal/script.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';

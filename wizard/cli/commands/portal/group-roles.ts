@@ -1,8 +1,8 @@
 // A portal on a host undoes changes to the roles of groups until it has received them.
 
+import { isPortalRunning } from '../../../access/records/synchronize.js';
 import type { Plan } from '../../../plan/plan.js';
 import { waitForPortal } from '../../../portal/background.js';
-import { isPortalRunning } from '../../../portal/records/synchronize.js';
 import { rollOut } from '../../../rollout/rollout.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';

@@ -1,6 +1,7 @@
 import { join, resolve } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { toCsv } from '../../../access/history/csv.js';
+import { isPortalRunning, synchronizePortal } from '../../../access/records/synchronize.js';
 import { usageError } from '../../../errors/usage.js';
 import { startPortalWords } from '../../../operations/service-findings.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
@@ -16,7 +17,6 @@ import {
   parseLinkLifetime,
 } from '../../../portal/invite.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
-import { isPortalRunning, synchronizePortal } from '../../../portal/records/synchronize.js';
 import { joinCommandLine } from '../../../portal/script.js';
 import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';

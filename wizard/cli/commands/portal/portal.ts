@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { journalFolderIn } from '../../../access/records/journal.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalPlacementAdvice } from '../../../operations/portal-placement.js';
 import type { Plan } from '../../../plan/plan.js';
-import { journalFolderIn } from '../../../portal/records/journal.js';
 import { Portal } from '../../../portal/server/portal.js';
 import { servePortal } from '../../../portal/server/server.js';
 import { portalFolder } from '../../../workspace/layout.js';

@@ -1,5 +1,6 @@
 // Gets the portal running: in the background on this machine, or beside a member.
 
+import { isPortalRunning } from '../../../access/records/synchronize.js';
 import { WizardError } from '../../../errors/errors.js';
 import { startPortalUnit } from '../../../operations/deploy/hosts.js';
 import { findRenewalGap, firstExpiryDay } from '../../../operations/upkeep/renewal.js';
@@ -9,7 +10,6 @@ import { canRunPortal } from '../../../plan/portal-check.js';
 import { defaultPortal } from '../../../plan/values.js';
 import { startBackgroundPortal, waitForPortal } from '../../../portal/background.js';
 import type { PortalPlacement } from '../../../portal/invite.js';
-import { isPortalRunning } from '../../../portal/records/synchronize.js';
 import { rolloutLines } from '../../../rollout/describe.js';
 import { probePort } from '../../../runtime/ports.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';

@@ -1,11 +1,11 @@
 import { dayMs, daysLeft, type Ledger, type LedgerEntry } from '#pki';
 import { type RoleReport, roleRemarks, type UserReport } from '../../../access/desired/report.js';
+import { isAwaitingApproval, isPending } from '../../../access/records/decisions.js';
+import type { InvitationWithId, IssuedCertificate } from '../../../access/records/invitations.js';
+import { readPortalUsers } from '../../../access/records/synchronize.js';
 import { usageError } from '../../../errors/usage.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { isAwaitingApproval, isPending } from '../../../portal/records/decisions.js';
-import type { InvitationWithId, IssuedCertificate } from '../../../portal/records/invitations.js';
-import { readPortalUsers } from '../../../portal/records/synchronize.js';
 import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';

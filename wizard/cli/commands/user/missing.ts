@@ -1,10 +1,10 @@
 // Users whose entries are missing from the plan. That may be an accident, such as checking out an older revision, and a
 // revocation is permanent, so only the commands that apply the whole plan revoke them.
 
+import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { WizardError } from '../../../errors/errors.js';
 import { recordPlannedUsers, revokeUsersDeletedFromPlan } from '../../../operations/users/revoke.js';
 import type { Plan } from '../../../plan/plan.js';
-import { usersMissingFromPlan } from '../../../portal/records/roster.js';
 import type { Context, GlobalOptions } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { formatNames, printRevokedUsers, userJob } from './reconcile.js';

@@ -1,4 +1,5 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { formatKey } from '../../../access/words.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -8,7 +9,6 @@ import { describeLease, formatLeaseId } from '../../../operations/users/leases.j
 import { removeUser, type UserRemoval } from '../../../operations/users/remove.js';
 import { kitUsersOf, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';

@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireUser } from '../../../operations/users/add.js';
@@ -7,7 +8,6 @@ import { verifyKeyPossession } from '../../../operations/users/approve.js';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../portal/client/reload.js';
 import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/renew.js';
 import { type PortalAddress, parsePortalAddress } from '../../../portal/contact.js';
-import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { kitFiles } from '../../../workspace/layout.js';
 import { runGuarded } from '../../guard.js';
 import { certRenewCommand as renewCertificates } from '../cert/renew.js';

@@ -1,12 +1,12 @@
 import { stateOf } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import type { RoleReport } from '../../../access/desired/report.js';
+import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import type { Plan } from '../../../plan/plan.js';
-import { type PortalView, synchronizePortal } from '../../../portal/records/synchronize.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';

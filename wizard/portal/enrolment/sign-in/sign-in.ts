@@ -1,13 +1,19 @@
 import { dayMs } from '#pki';
 import { afterFailedCheck } from '../../../access/desired/sign-in.js';
+import {
+  accountKey,
+  isFromAccessRequest,
+  isSameIssuer,
+  type PortalUser,
+  rolesOfGroups,
+} from '../../../access/records/people.js';
+import { timeAfterRemoval } from '../../../access/records/revocations.js';
 import { WizardError } from '../../../errors/errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { defaultCheckMinutes } from '../../../plan/values.js';
 import { formatTimestamp } from '../../../text/shown.js';
 import { generateInvitationCode, hashCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';
-import { accountKey, isFromAccessRequest, isSameIssuer, type PortalUser, rolesOfGroups } from '../../records/people.js';
-import { timeAfterRemoval } from '../../records/revocations.js';
 import { type Admission, admit, type EnrolmentMethod } from '../method.js';
 import {
   callbackPath,

@@ -6,11 +6,11 @@ import { groupRoleEvents, signInAuthor } from '../../../access/desired/sign-in.j
 import { isAfterRemoval, resolveUser } from '../../../access/desired/user.js';
 import { publishEndDatesFromPortal } from '../../../access/end-dates.js';
 import { accessLog } from '../../../access/history/log.js';
+import { checkNameIsFree, nameTakenError } from '../../../access/records/names.js';
+import { accountKey, isSameIssuer, type PortalUser } from '../../../access/records/people.js';
 import { readAccessFacts, syncAccess } from '../../../access/sync.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import type { PortalContext } from '../../context.js';
-import { checkNameIsFree, nameTakenError } from '../../records/names.js';
-import { accountKey, isSameIssuer, type PortalUser } from '../../records/people.js';
 import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.js';
 
 /**

@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { afterFailedCheck } from '../../../../../wizard/access/desired/sign-in.js';
-import { rolesOfGroups } from '../../../../../wizard/portal/records/people.js';
-import { timeAfterRemoval } from '../../../../../wizard/portal/records/revocations.js';
+import { rolesOfGroups } from '../../../../../wizard/access/records/people.js';
+import { timeAfterRemoval } from '../../../../../wizard/access/records/revocations.js';
 import type { Account } from '../model.js';
 import type { World } from '../world.js';
 import { isFree, names, type Operation, pickUser, settled, userOf } from './common.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert';
 import { roleRequestObstacle } from '../../../../../wizard/access/desired/role-request.js';
 import { isOfPortal, resolveUser } from '../../../../../wizard/access/desired/user.js';
+import { timeAfterRemoval } from '../../../../../wizard/access/records/revocations.js';
 import type { DeclaredAccess } from '../../../../../wizard/access/users-and-roles.js';
-import { timeAfterRemoval } from '../../../../../wizard/portal/records/revocations.js';
 import type { Party } from '../parties.js';
 import type { World } from '../world.js';
 import { editPlan, hourMs, isFree, names, type Operation, pickRole, pickUser, settled, userOf } from './common.js';

@@ -4,12 +4,12 @@
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import { request } from 'node:https';
 import * as z from 'zod';
-import { type AccessHistory, eventSchema } from '../../access/history/events.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { listenAddressOf } from '../../plan/portal-listen.js';
 import { tunnelOption } from '../../store/transport.js';
 import { readAtMost } from '../../text/input.js';
+import { type AccessHistory, eventSchema } from '../history/events.js';
 import { certificateSchema } from './invitations.js';
 import { revocationsSchema } from './revocations.js';
 import { decryptValue, encryptValue } from './sealed.js';

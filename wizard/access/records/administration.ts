@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { currentUsername, readTextIfPresent } from '#pki';
-import { stampEvents } from '../../access/history/events.js';
-import { openHistoryFile } from '../../access/history/file.js';
 import { WizardError } from '../../errors/errors.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { planFile } from '../../workspace/layout.js';
+import { stampEvents } from '../history/events.js';
+import { openHistoryFile } from '../history/file.js';
 import { type DecisionContext, isPending } from './decisions.js';
 import { storeEvents } from './history.js';
 import type { InvitationWithId } from './invitations.js';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { AccessHistory } from '../../access/history/events.js';
+import type { AccessHistory } from '../history/events.js';
 
 // The revocations that the portal enforces. Copies are only ever merged, so neither a restore nor an old copy of DIR
 // undoes one.

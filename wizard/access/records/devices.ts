@@ -2,8 +2,8 @@
 
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { dayMs, shortFingerprint } from '#pki';
-import type { AccessHistory } from '../../access/history/events.js';
 import type { PortalSettings } from '../../plan/plan.js';
+import type { AccessHistory } from '../history/events.js';
 import type { IssuedCertificate } from './invitations.js';
 import { predatesRemoval, type Revocations } from './revocations.js';
 

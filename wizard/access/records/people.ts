@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { deleteOperation, type EtcdClient, keysWithPrefix } from '#cluster';
-import type { Claim } from '../../access/history/log.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { SignInSettings } from '../../plan/plan.js';
+import type { Claim } from '../history/log.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 // The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was

@@ -1,6 +1,6 @@
 // The state of invitations and access requests after the administrators' decisions.
 
-import type { AccessHistory, NewAccessEvent } from '../../access/history/events.js';
+import type { AccessHistory, NewAccessEvent } from '../history/events.js';
 import { type InvitationWithId, invitationDigest, maxCodeTries } from './invitations.js';
 import type { Revocations } from './revocations.js';
 import type { EncryptedStore } from './sealed.js';

@@ -1,7 +1,7 @@
 // The store's copy of the access history. It connects DIR and portals that can't reach each other.
 
 import { keysWithPrefix } from '#cluster';
-import { type AccessHistory, eventSchema } from '../../access/history/events.js';
+import { type AccessHistory, eventSchema } from '../history/events.js';
 import { type EncryptedStore, maxTxnOperations, storeCallOptions } from './sealed.js';
 
 const historyPrefix = '/quorate/portal/history/';
