@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
+import { withCaller } from '../errors/hints.js';
 import { findClosestMatch } from '../text/nearest.js';
 import { version } from '../version.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
@@ -21,6 +22,7 @@ import { examplesText, groupByTask, helpFormat } from './help.js';
 import { warnIfNodeOutdated } from './node-release.js';
 import { Passphrases } from './passphrases.js';
 import type { Terminal } from './terminal.js';
+import { cliInvocationName } from './typed.js';
 
 // Builds the commander parser from the command catalogue. Contains no command logic.
 
@@ -106,14 +108,16 @@ function addCommand(
       .filter(([name]) => !options.has(name));
     const context = await contextOf(invocation, given);
     const all = { ...given, ...Object.fromEntries(named) };
-    try {
-      finish(await runCommand(command, context, all, parser.processedArgs));
-    } catch (error) {
-      const { addMemberStateToError } = await import('./commands/not-running.js');
-      throw await addMemberStateToError(error, context, all);
-    } finally {
-      context.terminal.showNextSteps();
-    }
+    await withCaller({ program: cliInvocationName(), dir: given.dir || undefined }, async () => {
+      try {
+        finish(await runCommand(command, context, all, parser.processedArgs));
+      } catch (error) {
+        const { addMemberStateToError } = await import('./commands/not-running.js');
+        throw await addMemberStateToError(error, context, all);
+      } finally {
+        context.terminal.showNextSteps();
+      }
+    });
   });
 }
 

@@ -1,5 +1,5 @@
-import type { ErrorDetails } from '#pki';
 import type { PlanFinding } from './finding.js';
+import { type Hint, type NextStep, renderHint } from './hints.js';
 
 /** Every error code of the wizard. */
 type WizardErrorCode =
@@ -40,7 +40,10 @@ type WizardErrorCode =
   | 'signed-out'
   | 'cancelled';
 
-type Details = ErrorDetails & {
+type Details = {
+  readonly [detail: string]: unknown;
+  readonly cause?: unknown;
+  readonly hint?: Hint | undefined;
   /** The errors in a plan, each with its line. */
   readonly findings?: readonly PlanFinding[];
 };
@@ -51,13 +54,16 @@ export class WizardError extends Error {
   readonly code: WizardErrorCode;
   readonly details: Readonly<Record<string, unknown>>;
   readonly hint: string | undefined;
+  /** The hint as data, if it has steps. */
+  readonly nextSteps: readonly NextStep[];
   readonly findings: readonly PlanFinding[];
 
   constructor(code: WizardErrorCode, message: string, { hint, cause, findings = [], ...details }: Details = {}) {
     super(message, cause === undefined ? undefined : { cause });
     this.code = code;
     this.details = details;
-    this.hint = hint;
+    this.hint = hint === undefined ? undefined : renderHint(hint);
+    this.nextSteps = typeof hint === 'object' ? hint : [];
     this.findings = findings;
   }
 }
