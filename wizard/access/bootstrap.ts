@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { quoteShellIfNeeded } from '#templates';
 import { resumeHint, WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { type Plan, type User, usersOf } from '../plan/plan.js';
 import { isAdopted } from '../workspace/adoption.js';
 import { kitFiles } from '../workspace/layout.js';
@@ -80,6 +80,6 @@ async function passwordOf({ name, password }: User, dir: string): Promise<string
   const path = join(dir, kitFiles(name).password);
   const text = await readPassword(path);
   if (text !== undefined) return text;
-  const hint = `quorate apply --dir ${quoteShellIfNeeded(dir)} creates one`;
+  const hint = `${command('apply')} creates one`;
   throw new WizardError('files-refused', `the password file of ${name} is missing: ${path}`, { path, hint });
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { authorityFiles, pathExists, readCertificates } from '#pki';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { activeRoles } from '../plan/until.js';
 import { connectAs, connectToMembers } from '../store/client.js';
@@ -33,7 +34,7 @@ export async function verifyAccess(
     client.auth.status({ signal }),
   ]);
   if (!enabled)
-    throw unverified('auth is disabled again', 'quorate bootstrap enables it; was it disabled by someone else?');
+    throw unverified('auth is disabled again', `${command('bootstrap')} enables it; was it disabled by someone else?`);
   const { changes: all, unowned: strangers } = planAccess(facts);
   // Users of the portal are reconciled next.
   const changes = all.filter(({ kind, name }) => kind === 'role' || facts.plan?.users.has(name));
@@ -44,7 +45,7 @@ export async function verifyAccess(
     const names = lacking.map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`).join(', ');
     throw unverified(
       `the store is missing permissions that the plan grants to ${names}`,
-      'quorate access plan shows it',
+      `${command('access plan')} shows it`,
     );
   }
   await checkWithoutCertificate(plan, dir, signal);
@@ -57,12 +58,12 @@ export async function verifyAccess(
     ...(beyond.length === 0
       ? []
       : [
-          `the store grants more than the plan to ${beyond.join(', ')}: quorate access plan shows it, quorate access apply revokes it`,
+          `the store grants more than the plan to ${beyond.join(', ')}: ${command('access plan')} shows it, ${command('access apply')} revokes it`,
         ]),
     ...(strangers.length === 0
       ? []
       : [
-          `the store has users that are not in the plan: ${strangers.map(quoteIfNeeded).join(', ')}; quorate access apply --prune removes them`,
+          `the store has users that are not in the plan: ${strangers.map(quoteIfNeeded).join(', ')}; ${command('access apply --prune')} removes them`,
         ]),
   ];
 }
@@ -82,7 +83,10 @@ async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSig
   } finally {
     client.close();
   }
-  throw unverified('a request without a certificate was answered', 'quorate doctor shows the setting that allows it');
+  throw unverified(
+    'a request without a certificate was answered',
+    `${command('doctor')} shows the setting that allows it`,
+  );
 }
 
 async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
@@ -108,7 +112,7 @@ async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSign
   try {
     const rights = await readRolePermissions(client, activeRoles(user, new Date()), signal);
     const { outcome, said } = await testDeniedRead(client, rights, signal);
-    if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, 'quorate doctor looks for the reason');
+    if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, `${command('doctor')} looks for the reason`);
     return outcome === 'ok' ? user.name : undefined;
   } finally {
     client.close();

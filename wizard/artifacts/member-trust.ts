@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
 import { enginesByName } from '../engine/engines.js';
+import { command } from '../errors/hints.js';
 import type { EngineName } from '../plan/plan.js';
 import { maxCrlBytes, pkiFolder } from '../workspace/layout.js';
 import { outgoingCaFolders, trustedCaFolders } from '../workspace/rotation-stage.js';
@@ -24,7 +25,7 @@ async function readList(path: string): Promise<Buffer> {
     return await readBytes(path, maxCrlBytes);
   } catch (error) {
     if (!(error instanceof PkiError) || error.code !== 'file-missing') throw error;
-    const hint = 'quorate cert crl --renew creates it again';
+    const hint = `${command('cert crl --renew')} creates it again`;
     throw new PkiError(error.code, error.message, { ...error.details, hint, cause: error });
   }
 }

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { isAdopted } from '../workspace/adoption.js';
@@ -15,13 +15,13 @@ export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {
   return !runtimeFor(plan).layout.hasMemberFiles || isAdopted(dir);
 }
 
-export const importCaHint = (dir: string): string =>
-  `quorate cert ca-import CA-CERTIFICATE CA-KEY --dir ${quoteShellIfNeeded(dir)}, then quorate apply`;
+export const importCaHint = (): string =>
+  `${command('cert ca-import CA-CERTIFICATE CA-KEY')}, then ${command('apply')}`;
 
 /** @throws WizardError `authority-incomplete` */
 export async function requireCa(plan: Plan, dir: string): Promise<void> {
   if (!(await needsCaImport(plan, dir))) return;
   throw new WizardError('authority-incomplete', "this needs the key of the cluster's CA, which was not imported", {
-    hint: importCaHint(dir),
+    hint: importCaHint(),
   });
 }

@@ -24,6 +24,7 @@ import { desiredArtifacts } from '../artifacts/desired.js';
 import { implicitAltNames } from '../artifacts/members.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { invitedUsersOf, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -104,7 +105,7 @@ export async function requireSuccessor(plan: Plan, dir: string, next: AuthorityC
     if (haveSameKey(certificate, next.certificate))
       refuse(
         `it has the same key as the CA in ${folder}`,
-        'use a CA with a new key; quorate cert ca-install installs a renewed certificate of the present CA',
+        `use a CA with a new key; ${command('cert ca-install')} installs a renewed certificate of the present CA`,
       );
     if (next.issuers.some((issuer) => haveSameKey(issuer, certificate)))
       refuse(
@@ -131,7 +132,7 @@ export async function requireSuccessor(plan: Plan, dir: string, next: AuthorityC
   if (fitted !== plan)
     refuse(
       `it forbids ${peerName}, by which etcd members recognize each other`,
-      `set pki.peerDomain to ${fitted.pki.peerDomain} in the plan, run quorate apply and ${runtimeFor(plan).texts.start}, then run the same command again`,
+      `set pki.peerDomain to ${fitted.pki.peerDomain} in the plan, run ${command('apply')} and ${runtimeFor(plan).texts.start}, then run the same command again`,
     );
 }
 
@@ -164,7 +165,7 @@ export async function leavingRootWarnings(
   const target = next === undefined ? 'a self-signed CA' : `another root, ${rootOf(next).commonName}`;
   const advice =
     next === undefined && present.issuers.length > 0
-      ? '. To stay under it, use --cert and --key, or quorate cert ca-request'
+      ? `. To stay under it, use --cert and --key, or ${command('cert ca-request')}`
       : '';
   return [
     `the cluster leaves the root ${root.commonName} for ${target}: after --finish, clients that trust only the old root can't connect${advice}`,

@@ -24,6 +24,7 @@ import {
 } from '#pki';
 import { authorityArtifact } from '../artifacts/desired.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { withPeerDomain } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
 import { commonNameLengthMax } from '../plan/rules.js';
@@ -59,7 +60,7 @@ const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) =
 export async function readSigningCa(dir: string) {
   const existing = await authorityState(join(dir, pkiFolder));
   if (existing.state === 'absent')
-    throw new WizardError('rotation', `${dir} has no CA`, { dir, hint: 'quorate apply creates one' });
+    throw new WizardError('rotation', `${dir} has no CA`, { dir, hint: `${command('apply')} creates one` });
   if (existing.state !== 'whole') throw existing.error;
   return existing;
 }

@@ -1,5 +1,6 @@
 import { type Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf } from '#pki';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 
 /**
  * The matching entries of all ledgers, in order. Certificates of the portal may be in several, and are returned once.
@@ -34,7 +35,7 @@ function noSuchCertificate(ledgers: readonly Ledger[], wanted: string, serial: s
   const reserved = ledgers.flatMap((ledger) => ledger.reservations()).find((each) => each.serial === serial);
   const hint =
     reserved === undefined
-      ? 'quorate cert list shows all certificates'
+      ? `${command('cert list')} shows all certificates`
       : `${reserved.by} reserved this serial number at ${reserved.at}, but was interrupted before issuing the certificate`;
   const what = `the ledger has no certificate ${JSON.stringify(wanted)}`;
   return new WizardError('no-such-certificate', what, { wanted, hint });

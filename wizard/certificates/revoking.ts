@@ -7,6 +7,7 @@ import { readMemberCrl } from '../artifacts/member-trust.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { type AuthorityContext, openDirAuthority } from '../workspace/authority.js';
@@ -188,7 +189,7 @@ export function selectLedgerEntries(
   for (const { serial, profile, subject } of chosen.values()) {
     if ((profile !== 'root' && profile !== 'intermediate') || isForClients(ledgers, serial)) continue;
     const what = `${serial} is the CA certificate (${subject}), which can't revoke itself`;
-    const hint = 'quorate cert rotate-ca replaces the CA';
+    const hint = `${command('cert rotate-ca')} replaces the CA`;
     wrong.push({ code: 'not-revocable', what, hint });
   }
   const [first] = wrong;

@@ -56,7 +56,20 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('./questions/ask.js')).confirm(question));
   const { say, progress } = terminal;
-  return { terminal, dir: folder, flag, signal, now, passphrases, confirm, say, progress, environment, run };
+  return {
+    terminal,
+    dir: folder,
+    hasDirOption: dir !== undefined,
+    flag,
+    signal,
+    now,
+    passphrases,
+    confirm,
+    say,
+    progress,
+    environment,
+    run,
+  };
 }
 
 /** The parser for `cert` in `cert list`, created on first use. */
@@ -108,7 +121,9 @@ function addCommand(
       .filter(([name]) => !options.has(name));
     const context = await contextOf(invocation, given);
     const all = { ...given, ...Object.fromEntries(named) };
-    await withCaller({ program: cliInvocationName(), dir: given.dir || undefined }, async () => {
+    // QUORATE_DIR may have been set for this command only.
+    const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
+    await withCaller({ program: cliInvocationName(), dir }, async () => {
       try {
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {

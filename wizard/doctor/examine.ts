@@ -122,7 +122,7 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
   ]);
   return dedupeAndSortFindings([
     ...withExpiryFindings(found.flat(), await collectInventory(plan, around), dir),
-    doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint(dir)),
+    doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint()),
   ]).map((each) => onDir(each, flag));
 }
 
@@ -141,9 +141,9 @@ function withoutEchoes(found: readonly DoctorFinding[], ca: string): readonly Do
 
 /** Checks certificates in DIR, those that members present, and the cluster if it runs. */
 function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]> {
-  const { dir, flag, now } = around;
+  const { dir, now } = around;
   return withOptionalLedger(dir, around.note, async (register) => {
-    const files = verifyDir(plan, register, { dir, flag, now: now() });
+    const files = verifyDir(plan, register, { dir, now: now() });
     const down = (await isStopped(plan, dir)) || !(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)));
     const served = down ? [] : servedOf(plan, around, register);
     const ofAccess: OfAccess = (client, signal) =>

@@ -44,7 +44,7 @@ export async function driftFindings(plan: Plan, dir: string, flag: string, now: 
   if (before === undefined || !steps.some(isMoved)) return drift;
   const what = `moved from ${before.dir}, and its files still refer to that folder`;
   const command = runtimeFor(plan).texts.afterMove;
-  const moved = doctorWarningFinding('folder-moved', dir, what, `${command ?? 'quorate apply'}${flag}`);
+  const moved = doctorWarningFinding('folder-moved', dir, what, command ?? `quorate apply${flag}`);
   return [command === undefined ? { ...moved, fixedByApply: true } : moved, ...drift];
 }
 

@@ -7,7 +7,7 @@ import { quoteShellIfNeeded } from '#templates';
 export interface Caller {
   /** `quorate`, or `npx quorate` if it is not in PATH. */
   readonly program: string;
-  /** The value of `--dir`; undefined where DIR is the default. */
+  /** From `--dir` or QUORATE_DIR; undefined where DIR is the default. */
   readonly dir: string | undefined;
 }
 
@@ -20,23 +20,38 @@ export interface NextStep {
 
 export type Hint = string | readonly NextStep[];
 
+const defaultCaller: Caller = { program: 'quorate', dir: undefined };
 const callers = new AsyncLocalStorage<Caller>();
 
 /** Commands that are rendered during `work` fit this caller. */
 export const withCaller = <Result>(caller: Caller, work: () => Result): Result => callers.run(caller, work);
 
-function renderCommand(words: readonly string[]): string {
-  const { program = 'quorate', dir } = callers.getStore() ?? {};
+/** For text that is read by other people or on another machine, where the caller's DIR means nothing. */
+export const withoutCaller = <Result>(work: () => Result): Result => withCaller(defaultCaller, work);
+
+/** For text that is saved, and read later from any working directory. @param dir an absolute path */
+export const withDir = <Result>(dir: string, work: () => Result): Result => withCaller({ ...defaultCaller, dir }, work);
+
+/** A placeholder for several values, such as `NAME…`, is not quoted. */
+const quoteWord = (word: string): string => (/^[A-Z=-]+…$/.test(word) ? word : quoteShellIfNeeded(word));
+
+/** Like `command`, for a list of arguments. */
+export function renderCommand(words: readonly string[]): string {
+  const { program, dir } = callers.getStore() ?? defaultCaller;
   const all = dir === undefined ? words : [...words, '--dir', dir];
-  return [program, ...all.map(quoteShellIfNeeded)].join(' ');
+  return [program, ...all.map(quoteWord)].join(' ');
 }
 
 /**
- * A command on the current DIR, for use within a sentence.
+ * A command on the current DIR, for use within a sentence. Call it in a function: a module's constants outlive the caller.
  * @example command('member replace', name) // quorate member replace m2 --dir prod
  */
 export const command = (words: string, ...values: readonly string[]): string =>
   renderCommand([...words.split(' '), ...values]);
+
+/** A command on another cluster's DIR. */
+export const commandOn = (dir: string, words: string): string =>
+  withCaller({ ...(callers.getStore() ?? defaultCaller), dir }, () => command(words));
 
 const renderStep = (step: NextStep): string =>
   [step.text, step.command && renderCommand(step.command)].filter((part) => part !== undefined).join(': ');

@@ -1,11 +1,12 @@
 import { didYouMean } from '../text/nearest.js';
 import { WizardError } from './errors.js';
 import type { Finding } from './finding.js';
+import type { Hint } from './hints.js';
 
 // Usage errors.
 
 /** What is wrong, and what to type instead. */
-export const usageError = (message: string, hint?: string): WizardError => new WizardError('usage', message, { hint });
+export const usageError = (message: string, hint?: Hint): WizardError => new WizardError('usage', message, { hint });
 
 /** Combines all findings into one error. @param help the hint if they have none */
 export function usageErrorFromFindings(findings: readonly (Finding | undefined)[], help?: string): WizardError {

@@ -1,5 +1,6 @@
 // Detects a portal that would run on another machine than its address names.
 
+import { command } from '../errors/hints.js';
 import { canonicalHost } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { canRunPortal } from '../plan/portal-check.js';
@@ -7,13 +8,10 @@ import { resolveHost } from '../runtime/ssh/survey.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
 
 /** Advice for a plan whose `portal.host` is the host of a remote member, but which lacks `portal.member`. */
-export async function portalPlacementAdvice(
-  { cluster, members, portal }: Plan,
-  flag: string,
-): Promise<string | undefined> {
+export async function portalPlacementAdvice({ cluster, members, portal }: Plan): Promise<string | undefined> {
   if (portal === undefined || portal.member !== undefined || !canRunPortal(cluster)) return undefined;
   const addresses = [portal.host, ...(await resolveHost(portal.host))].map(canonicalHost);
   const member = members.find(({ host }) => addresses.includes(canonicalHost(host)));
   if (member === undefined || addresses.some(isOwnHost)) return undefined;
-  return `portal.host is the host of ${member.name}, not this machine; to run the portal there, set portal.member to ${member.name} in the plan, then: quorate deploy${flag}`;
+  return `portal.host is the host of ${member.name}, not this machine; to run the portal there, set portal.member to ${member.name} in the plan, then: ${command('deploy')}`;
 }

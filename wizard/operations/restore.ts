@@ -116,13 +116,13 @@ export async function stageRestore(plan: Plan, options: PlanRestoreOptions): Pro
  */
 export const restoreAllMembers = (
   plan: Plan,
-  options: PlanRestoreOptions & Pick<Session, 'now'> & { readonly flag: string },
+  options: PlanRestoreOptions & Pick<Session, 'now'>,
 ): Promise<RestoreResult> =>
   withLock(options.dir, { signal: options.signal }, async () => {
-    const { dir, flag } = options;
+    const { dir } = options;
     const { inPlace } = runtimeFor(plan).driver;
     if (inPlace === undefined) return stageRestore(plan, options);
-    await inPlace.requireEmpty(dir, flag);
+    await inPlace.requireEmpty(dir);
     const result = await restoreRecorded(
       plan,
       layoutOf(plan, (member) => inPlace.folder(member, dir)),
@@ -142,6 +142,8 @@ export async function checkRestoredEngine(plan: Plan, dir: string): Promise<void
     const data = join(dir, restoredFolder, member.name);
     if ((await dataStateAt(plan, data)) !== "another engine's") continue;
     const what = `${data} was restored for the other engine: the plan says engine: ${plan.cluster.engine}`;
-    throw new WizardError('files-refused', what, { hint: 'restore it again: quorate snapshot restore FILE' });
+    throw new WizardError('files-refused', what, {
+      hint: [{ text: 'restore it again', command: ['snapshot', 'restore', 'FILE'] }],
+    });
   }
 }

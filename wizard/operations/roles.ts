@@ -2,7 +2,6 @@
 
 import { type EtcdClient, withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import type { AccessFacts } from '../access/desired/facts.js';
 import { openDirSite } from '../access/dir-site.js';
 import type { NewAccessEvent } from '../access/history/events.js';
@@ -21,6 +20,7 @@ import { type AccessStep, planRoleSteps } from '../access/steps.js';
 import { readAccessFacts } from '../access/sync.js';
 import { formatPermissions } from '../access/words.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { withoutRole, withPermissions, withRole } from '../plan/edit-text.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { type Access, type Plan, type Role, rootUserAndRole } from '../plan/plan.js';
@@ -40,7 +40,7 @@ export function requireRole({ access: { roles } }: Plan, name: string): Role {
     didYouMean(
       name,
       roles.map((each) => each.name),
-    ) ?? 'quorate role list shows the roles, and quorate role add creates one';
+    ) ?? `${command('role list')} shows the roles, and ${command('role add')} creates one`;
   throw invalidAnswerError(`the plan has no role ${quoteValue(name)}`, hint);
 }
 
@@ -114,7 +114,7 @@ async function refuseRoleInUse({ dir, signal }: PlanEditOptions, { name, permiss
   if (holders.length > 0)
     throw invalidAnswerError(
       `the store already has this role with other permissions, and ${describeHolders(holders, name)}; nothing was changed`,
-      'choose another name, or add the role with the permissions that quorate role list shows',
+      `choose another name, or add the role with the permissions that ${command('role list')} shows`,
     );
 }
 
@@ -127,7 +127,7 @@ export async function addRole(options: PlanEditOptions, role: Role): Promise<Eff
     if (arePermissionsEqual(rightsIn(known.permissions), rightsIn(role.permissions))) return text;
     throw invalidAnswerError(
       `the plan already has the role ${quoteIfNeeded(role.name)}, with other permissions`,
-      'quorate role grant and quorate role revoke change them',
+      `${command('role grant')} and ${command('role revoke')} change them`,
     );
   };
   return changeRole(options, role.name, edit, () => role.permissions.map(fromPlanPermission));
@@ -222,7 +222,7 @@ export async function revokePermissions(
 const givenByPortal = (name: string): WizardError =>
   invalidAnswerError(
     `the portal gives the role ${quoteIfNeeded(name)}`,
-    'first delete it from portal.requests and portal.signIn in the plan, and run quorate apply',
+    `first delete it from portal.requests and portal.signIn in the plan, and run ${command('apply')}`,
   );
 
 /** Also ends the grants that the store has lost, which a new role of this name must not revive. */
@@ -259,10 +259,7 @@ export async function removeRole(
   )
     throw givenByPortal(name);
   if (holders.length > 0)
-    throw invalidAnswerError(
-      describeHolders(holders, name),
-      `first, for each: quorate user revoke NAME ${quoteShellIfNeeded(name)}`,
-    );
+    throw invalidAnswerError(describeHolders(holders, name), `first, for each: ${command('user revoke NAME', name)}`);
   const plan = await editPlan(dir, edit, () => givenByPortal(name));
   await match(plan, []);
   await changeStoreAsRoot(plan, dir, async (client) => {

@@ -50,7 +50,7 @@ export async function observeServices(
       .catch(unlessUnreadable),
     plan.portal && isPortalRunning(plan, { dir, signal }).catch(unlessUnreadable),
   ]);
-  const remedy = running === false ? await portalPlacementAdvice(plan, '') : undefined;
+  const remedy = running === false ? await portalPlacementAdvice(plan) : undefined;
   return {
     ...(renewal && { renewal }),
     ...(running !== undefined && { portal: { running, ...(remedy && { remedy }) } }),

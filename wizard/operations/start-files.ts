@@ -3,10 +3,10 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, pathExists } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { plannedCertificates } from '../certificates/planned.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { requirePeerDomainApplied } from '../runtime/peer-name.js';
@@ -33,7 +33,7 @@ const beyondApply = new Set<Finding['code']>(['authority-expired', 'not-yet-vali
 const faultsShownMax = 5;
 
 function notApplied(dir: string): WizardError {
-  const hint = `quorate apply --dir ${quoteShellIfNeeded(dir)} creates them`;
+  const hint = `${command('apply')} creates them`;
   return new WizardError('files-refused', `${dir} has no certificates yet`, { dir, hint });
 }
 
@@ -78,5 +78,5 @@ async function checkAccessFiles({ members }: Plan, dir: string): Promise<void> {
 
 const applyHint = (dir: string): string => {
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
-  return `quorate apply --dir ${quoteShellIfNeeded(dir)} creates missing files and renews expired certificates, with the CA ${authority}`;
+  return `${command('apply')} creates missing files and renews expired certificates, with the CA ${authority}`;
 };

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { type EtcdClient, formatHexId, type MemberStatus, type RaisedAlarm } from '#cluster';
 import { daysLeft, inspectKeyPair, readCertificate } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import {
   dueTime,
   type InventoryEntry,
@@ -217,7 +216,7 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
     const fault = faults.get(member.name);
     if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
     if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
-    return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine(dir) };
+    return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine() };
   });
   return Promise.all(explained);
 }
@@ -265,7 +264,6 @@ export async function collectClusterStatus(
   dir: string,
   now: Date,
   signal: AbortSignal,
-  flag = ` --dir ${quoteShellIfNeeded(dir)}`,
 ): Promise<StatusReport> {
   return withRootClient(plan, dir, async (client) => {
     const [answered, versions, inventory, { unplanned, absent }] = await Promise.all([
@@ -279,7 +277,7 @@ export async function collectClusterStatus(
         ),
       ),
       quorateVersions(plan, dir, signal),
-      collectInventory(plan, { dir, flag, signal, now: () => now }),
+      collectInventory(plan, { dir, signal, now: () => now }),
       compareMemberLists(client, plan, signal),
     ]);
     const late = plan.members.filter(

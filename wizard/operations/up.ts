@@ -39,7 +39,7 @@ const nameOf = ({ name }: StartedMember): string => name;
 export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
   const { plan, dir, now } = options;
-  runtimeFor(plan).driver.requireLocal(dir);
+  runtimeFor(plan).driver.requireLocal();
   await checkTlsFilesBeforeStart(plan, dir, now());
   // Two runs would both find the members idle and start them twice.
   return withLock(dir, {}, async () => {

@@ -8,6 +8,7 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 
 export interface DownloadOptions {
   readonly signal: AbortSignal;
@@ -134,8 +135,7 @@ export async function downloadPackage(
   } catch (cause) {
     signal.throwIfAborted();
     const { stderr, message } = cause as Error & { readonly stderr?: string };
-    const hint =
-      'it needs npm and its registry; or run quorate program FILE.tar.gz on another machine, then quorate deploy --program FILE.tar.gz';
+    const hint = `it needs npm and its registry; or run quorate program FILE.tar.gz on another machine, then ${command('deploy --program FILE.tar.gz')}`;
     throw new WizardError('engine-missing', `can't download ${name} ${version}: ${stderr?.split('\n')[0] || message}`, {
       cause,
       hint,

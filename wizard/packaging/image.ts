@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { imageName, version } from '../version.js';
 import { executableLinkPath, releaseInstallPath } from './archive.js';
 import { type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
@@ -16,8 +17,7 @@ const user = '65532:65532';
 export function sharedLibraryEntries({ libraries, architecture }: Platform): TarEntry[] {
   if (libraries !== undefined) return libraries();
   const what = `a container image can only be built on Linux for ${architecture}, by an official Node.js`;
-  const hint =
-    'run quorate program FILE.image.tar there, then quorate deploy --program FILE.image.tar; or set cluster.image';
+  const hint = `run quorate program FILE.image.tar there, then ${command('deploy --program FILE.image.tar')}; or set cluster.image`;
   throw new WizardError('engine-missing', what, { hint });
 }
 

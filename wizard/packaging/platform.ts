@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { basename } from 'node:path';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
 import { type DownloadOptions, downloadNode, downloadPackage, isVersion, readVerified } from './downloads.js';
 import { readElfArchitecture } from './elf.js';
@@ -54,7 +55,7 @@ export async function choosePlatform(options: PlatformOptions): Promise<Platform
 function cpuOf(architecture: string): string {
   const cpu = cpuNames[architecture];
   if (cpu !== undefined) return cpu;
-  const hint = 'run quorate program FILE.tar.gz on such a machine, then quorate deploy --program FILE.tar.gz';
+  const hint = `run quorate program FILE.tar.gz on such a machine, then ${command('deploy --program FILE.tar.gz')}`;
   throw new WizardError('engine-missing', `releases can be built for x86_64 and aarch64, not for ${architecture}`, {
     hint,
   });

@@ -1,5 +1,6 @@
 import { looksLikeHost } from '#pki';
 import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import { didYouMean } from '../text/nearest.js';
 import { quoteValue } from '../text/shown.js';
 import { confusableSkeleton } from './look-alikes.js';
@@ -58,8 +59,8 @@ function unknownRoles(parts: PlanParts): PlanFinding[] {
 function roleHint(role: string, known: readonly string[]): string {
   const more = known.length > rolesMax ? ` and ${known.length - rolesMax} more` : '';
   const creation = Object.hasOwn(rolePresets, role)
-    ? `quorate role add ${role} --preset ${role} creates this one`
-    : 'quorate role add NAME creates another one';
+    ? `${command('role add', role, '--preset', role)} creates this one`
+    : `${command('role add NAME')} creates another one`;
   return didYouMean(role, known) ?? `roles of the plan: ${known.slice(0, rolesMax).join(', ')}${more}; ${creation}`;
 }
 

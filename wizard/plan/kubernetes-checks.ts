@@ -1,5 +1,6 @@
 import { WizardError } from '../errors/errors.js';
 import { errorFinding, type PlanFinding, warningFinding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import { quoteValue } from '../text/shown.js';
 import { podMember } from './kubernetes-schema.js';
 import type { PlanCheck, PlanParts } from './parts.js';
@@ -58,6 +59,6 @@ export function requireRemovablePod({ cluster, members }: Plan, name: string): v
   const last = `${cluster.name}-${members.length - 1}`;
   if (cluster.run !== 'statefulset' || name === last || !members.some((each) => each.name === name)) return;
   throw new WizardError('plan-refused', `a StatefulSet can only remove its last pod, ${last}; nothing was changed`, {
-    hint: `quorate member remove ${last} shrinks the cluster; quorate member replace ${name} gives ${name} a new volume`,
+    hint: `${command('member remove', last)} shrinks the cluster; ${command('member replace', name)} gives ${name} a new volume`,
   });
 }

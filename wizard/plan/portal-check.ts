@@ -1,4 +1,5 @@
 import { errorFinding, type PlanFinding, warningFinding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import { asRecord, valueAt } from '../text/input.js';
 import { missingOwnerClaims } from './job-claims.js';
 import type { PlanCheck, PlanParts } from './parts.js';
@@ -13,7 +14,7 @@ function portalMember({ portal: { member: name }, run, members }: PlanParts): Pl
   if (name === undefined || run === undefined) return [];
   const path = ['portal', 'member'];
   if (!canRunPortal({ run })) {
-    const hint = 'leave it out, and run quorate portal; its folder can be copied to another machine';
+    const hint = `leave it out, and run ${command('portal')}; its folder can be copied to another machine`;
     return [errorFinding(path, 'needs run: systemd', hint)];
   }
   if (members.some(({ value }) => value.name === name)) return [];

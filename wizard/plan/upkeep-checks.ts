@@ -1,9 +1,10 @@
 import { errorFinding, warningFinding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import type { PlanCheck } from './parts.js';
 
 const onHosts: PlanCheck = ({ upkeep, run }) =>
   upkeep?.onHosts === true && run !== undefined && run !== 'systemd'
-    ? [errorFinding(['upkeep', 'onHosts'], 'needs run: systemd', 'remove it, and run quorate upkeep --install')]
+    ? [errorFinding(['upkeep', 'onHosts'], 'needs run: systemd', `remove it, and run ${command('upkeep --install')}`)]
     : [];
 
 const encryption: PlanCheck = ({ upkeep, hasAdmins }) => {

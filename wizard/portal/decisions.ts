@@ -17,6 +17,7 @@ import { predatesRemoval, timeAfterRemoval, timeAfterRemovals } from '../access/
 import { storeCallOptions } from '../access/records/sealed.js';
 import { type AccessSite, readAccessFacts, syncAccess } from '../access/sync.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { rootUserAndRole } from '../plan/plan.js';
 
 const timeoutMs = 30_000;
@@ -103,7 +104,7 @@ export async function approveInvitation(
   const isNewcomer = request.proof === undefined;
   await (isNewcomer ? checkNewcomer(desk, user) : checkExistingUser(desk, invitation, role));
   if (role !== rootUserAndRole && !(await store.client.auth.roleList(storeCallOptions)).includes(role))
-    throw refused(`the store has no role ${role}`, 'quorate role list shows the roles');
+    throw refused(`the store has no role ${role}`, `${command('role list')} shows the roles`);
   // Record the approval first, so that an interrupted one can be completed from the history.
   const history = await desk.record(
     [

@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { CsvError, parse } from 'csv-parse/sync';
 import { decodeText, readBytes } from '#pki';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
 import { didYouMean } from '../text/nearest.js';
@@ -130,7 +131,7 @@ export interface ReadInviteesOptions {
 function unknownRoleMistake(roles: readonly string[], knownRoles: readonly string[]): string | undefined {
   const unknown = roles.find((role) => !knownRoles.includes(role));
   if (unknown === undefined) return undefined;
-  return `the plan has no role ${quoteValue(unknown)}; ${didYouMean(unknown, knownRoles) ?? 'quorate role list shows its roles'}`;
+  return `the plan has no role ${quoteValue(unknown)}; ${didYouMean(unknown, knownRoles) ?? `${command('role list')} shows its roles`}`;
 }
 
 function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { authorityState, type Ledger, rootOf } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { certificateDeviceId } from '../access/records/devices.js';
 import type { IssuedCertificate } from '../access/records/invitations.js';
 import { isFromAccessRequest } from '../access/records/people.js';
 import { predatesRemoval } from '../access/records/revocations.js';
 import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
+import { command } from '../errors/hints.js';
 import { validUserCertificates } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
@@ -64,7 +64,7 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
     if (certificates.length === 0) {
       if (!certified.has(name)) return [];
       const remedy = invited.some((user) => user.name === name)
-        ? `quorate invite ${quoteShellIfNeeded(name)}`
+        ? command('invite', name)
         : `${name} signs in again: quorate join '${portalLink(contact, '/')}' --out FOLDER`;
       return [{ name, reason: "the portal can't renew their certificate", remedy }];
     }
@@ -97,7 +97,7 @@ export function describeNewPortalKeys({ portal }: Plan): readonly string[] {
   const { key, signIn, requests } = portal;
   return [
     'the portal has new keys: earlier links do not work, and earlier kits are not renewed and stop working with --finish',
-    'every invited user needs a new invitation: quorate invite NAME',
+    `every invited user needs a new invitation: ${command('invite NAME')}`,
     ...(requests === undefined ? [] : ['every user whose request was approved also needs a new invitation']),
     ...(signIn === undefined ? [] : ['every user of single sign-on has to sign in again']),
     ...(key === undefined ? [] : [`${key} (portal.key) was not replaced: get a new certificate with a new key for it`]),

@@ -27,7 +27,7 @@ export async function deliverChanges(
   const blocked = blockedSteps(rollout, scopes);
   const flag = ` --dir ${quoteShellIfNeeded(dir)}`;
   const hint = blocked.some(({ reason }) => reason === 'scope')
-    ? `${runtime.texts.start}${flag}, then run the same command again`
+    ? `${runtime.texts.start}, then run the same command again`
     : `${retryHint(failed)}; quorate upkeep and quorate deploy --certificates${flag} also deliver certificates`;
   const error = incompleteRolloutError(failed, blocked, hint);
   if (error !== undefined) throw error;

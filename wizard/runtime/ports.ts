@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
+import { commandOn } from '../errors/hints.js';
 import { isIpAddress } from '../plan/address.js';
 import { localPorts, type Member, type Plan } from '../plan/plan.js';
 import { planFile } from '../workspace/layout.js';
@@ -33,7 +33,7 @@ function otherCluster(holder: string | undefined): string | undefined {
   const [, pid] = /\(pid (\d+)\)$/.exec(holder ?? '') ?? [];
   const dir = pid === undefined ? undefined : dirOfProcess(Number(pid));
   if (dir === undefined || !existsSync(join(dir, planFile))) return undefined;
-  return `choose another port, or stop the cluster that uses it: quorate down --dir ${quoteShellIfNeeded(dir)}`;
+  return `choose another port, or stop the cluster that uses it: ${commandOn(dir, 'down')}`;
 }
 
 export const probePort: PortProbe = (host, port) =>

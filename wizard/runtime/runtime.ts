@@ -46,7 +46,7 @@ export interface SharedHosts {
   storeCopy(copy: Buffer, members: readonly string[]): Promise<readonly Error[]>;
 }
 
-/** Parts of messages that depend on where members run. Commands have no `--dir` yet. */
+/** Parts of messages that depend on where members run. */
 export interface RuntimeTexts {
   /** The command that starts all members: `quorate deploy`. */
   readonly start: string;
@@ -55,16 +55,16 @@ export interface RuntimeTexts {
   /** The command that starts the members on restored data. */
   readonly startRestored: string;
   /** What an alert suggests for a member that is down. */
-  restartMember(dir: string): string;
+  restartMember(): string;
   /** The hint for members that do not reload new certificates. */
   readonly reloadHint: string;
   /** How a user who was added while the cluster was down gets into the store. */
-  addToStore(flag: string, reason: string): string;
+  addToStore(reason: string): string;
   /**
    * The command that uploads changed files of DIR to the members; undefined if there is none.
    * @param unmanaged a member that Quorate did not install, whose files can also be copied by hand
    */
-  deliver(dir: string, flag: string, unmanaged?: Member): string | undefined;
+  deliver(dir: string, unmanaged?: Member): string | undefined;
   /** The suffix of the message `members reload them automatically`. */
   readonly whenUploaded: string;
   /** Warnings about where a Kubernetes control plane can reach the members from. */
@@ -112,7 +112,7 @@ export interface MemberDriver {
   /** Packs the members' certificates in DIR into the file that is delivered to them. */
   updateBundle?(dir: string): Promise<void>;
   /** @throws WizardError `not-local` if they do not run on this machine */
-  requireLocal(dir: string): void;
+  requireLocal(): void;
   /** @param action for the message: `replace their CA` @throws WizardError `usage` if another tool runs the members */
   requireOwnMembers(action: string): void;
   /** Runs a command that can change the cluster, unless DIR is an outdated copy. @throws WizardError `stale-dir`, `host-unfit` */
@@ -166,8 +166,8 @@ export interface Runtime {
 export interface InPlaceRestore {
   folder(member: Member, dir: string): string;
   hasData(dir: string): Promise<boolean>;
-  /** @param flag ` --dir DIR` if needed @throws WizardError `files-refused` */
-  requireEmpty(dir: string, flag: string): Promise<void>;
+  /** @throws WizardError `files-refused` */
+  requireEmpty(dir: string): Promise<void>;
   /** The restored cluster has the plan's addresses, whatever the previous one had. */
   recordAddresses(dir: string): Promise<void>;
 }

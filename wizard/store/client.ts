@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type ClientTls, EtcdClient } from '#cluster';
 import { readClientFiles } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { apiServerUser } from '../plan/applications.js';
 import type { Member } from '../plan/plan.js';
@@ -43,9 +43,7 @@ export async function connectToMembers(members: readonly Member[], tls: ClientTl
  */
 export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
   return connectAs(rootUserAndRole, plan, dir).catch(async (cause: Error) => {
-    const hint =
-      (await ownerHint(dir)) ??
-      `quorate apply --dir ${quoteShellIfNeeded(dir)} creates missing files; move unreadable ones away first`;
+    const hint = (await ownerHint(dir)) ?? `${command('apply')} creates missing files; move unreadable ones away first`;
     throw new WizardError('files-refused', `root's client kit can't be used: ${cause.message}`, { cause, hint });
   });
 }

@@ -3,6 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberStatus, revision } from '#cluster';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { responseTimeoutMs } from './health.js';
 
 /** A member copies its whole store: etcd needs about 10 s per GB on a slow disk. */
@@ -69,7 +70,7 @@ async function waitForAll(client: EtcdClient, signal: AbortSignal): Promise<void
     if (missing.length === 0) return;
     if (performance.now() > deadline) {
       const what = `a member does not serve while it is defragmented, so all have to be healthy; these are not: ${missing.join(', ')}`;
-      throw new WizardError('unhealthy', what, { hint: 'quorate status shows why' });
+      throw new WizardError('unhealthy', what, { hint: `${command('status')} shows why` });
     }
     await delay(pollMs, undefined, { signal });
   }

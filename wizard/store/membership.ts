@@ -40,7 +40,12 @@ export async function checkQuorumWithout(
   if (healthy >= needed) return;
   const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
   throw new WizardError('unhealthy', what, {
-    hint: `start the stopped members with ${startCommand}, then run the same command again; if they are lost: quorate recover`,
+    hint: [
+      {
+        text: `start the stopped members with ${startCommand}, then run the same command again; if they are lost`,
+        command: ['recover'],
+      },
+    ],
   });
 }
 

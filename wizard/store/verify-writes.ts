@@ -24,7 +24,7 @@ export async function verifyWrites(plan: Plan, options: VerifyOptions): Promise<
     // An election may be going on.
     await retryUntil(isThere, () => client.put(key, key, { signal: options.signal }), options);
     if (await isThere()) return;
-    throw new WizardError('unverified', 'a key that was just written is missing', { hint: 'quorate doctor' });
+    throw new WizardError('unverified', 'a key that was just written is missing', { hint: [{ command: ['doctor'] }] });
   } finally {
     // No signal is passed, so that the key is also deleted after cancellation.
     await client.delete(key).finally(() => client.close());

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { listFolder, PkiError, pathExists, publicMode, writeNewFile } from '#pki';
+import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import * as layout from './layout.js';
 
@@ -92,7 +93,7 @@ export async function gitExposureWarning(dir: string, plan: Plan): Promise<strin
   for (const key of keys) {
     const tracked = await gitStatus(dir, ['ls-files', '--error-unmatch', key]);
     if (tracked === 0)
-      return `warning: git tracks keys in ${dir}, such as ${key}: remove them with git rm -r --cached, and replace them if they were pushed: quorate cert rotate-ca --new-keys`;
+      return `warning: git tracks keys in ${dir}, such as ${key}: remove them with git rm -r --cached, and replace them if they were pushed: ${command('cert rotate-ca --new-keys')}`;
     if (tracked !== 1) return undefined;
     if ((await gitStatus(dir, ['check-ignore', '--quiet', key])) !== 1) continue;
     const patterns = secretPaths(dir, plan).map(patternOf).join(' ');

@@ -113,7 +113,7 @@ test('the remedy for crashing pods depends on how many are left', (t) => {
   const plan = planWith('', afterReplacement);
   const status = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
   const next = (count: number): string =>
-    podFaults(plan, plan.members.slice(0, count), [{ metadata: { name: 'demo-0' }, status }], '')[0]?.next ?? '';
+    podFaults(plan, plan.members.slice(0, count), [{ metadata: { name: 'demo-0' }, status }])[0]?.next ?? '';
   t.regex(next(1), /quorate member replace demo-0$/);
   t.regex(next(2), /quorate snapshot restore FILE$/);
   t.regex(next(3), /remove joins: true/);

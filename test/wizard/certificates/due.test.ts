@@ -27,7 +27,6 @@ for (const [days, left] of [
       const steps = await computePendingSteps(plan, dir, now);
       const held = await collectInventory(plan, {
         dir,
-        flag: '',
         now: () => now,
         signal: new AbortController().signal,
       });

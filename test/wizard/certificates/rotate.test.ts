@@ -142,7 +142,7 @@ for (const [engine, [what, days, refusal, notWhileRunning]] of [
     const running = await cluster.run(['cert', 'rotate-ca']);
     t.is(running.code, 1);
     t.regex(running.stderr, notWhileRunning);
-    t.regex(running.stderr, /\nhint: quorate down, then run the same command again/);
+    t.regex(running.stderr, /\nhint: quorate down --dir \S+, then run the same command again/);
     t.is((await cluster.run(['down'])).code, 0);
     const rotated = await cluster.run(['cert', 'rotate-ca']);
     t.is(rotated.code, 0, rotated.stderr);

@@ -24,6 +24,6 @@ test('a path that looks like a quorate command is not rewritten in messages', as
   const { stderr } = await quorate(['status', '--dir', '/nowhere/quorate up'], '', environment);
   t.regex(
     stderr,
-    /^error: there is no plan at \/nowhere\/quorate up\/quorate\.yaml\nhint: npm start -- init creates one/,
+    /^error: there is no plan at \/nowhere\/quorate up\/quorate\.yaml\nhint: npm start -- init --dir '\/nowhere\/quorate up' creates one/,
   );
 });

@@ -4,7 +4,7 @@ import { parsePlan } from '../../../wizard/plan/parse.js';
 
 function adviceFor(host: string, portal: object): Promise<string | undefined> {
   const source = { version: 1, cluster: { name: 'demo', run: 'systemd' }, members: [{ name: 'm1', host }], portal };
-  return portalPlacementAdvice(parsePlan(source, 'a test').plan, '');
+  return portalPlacementAdvice(parsePlan(source, 'a test').plan);
 }
 
 test("a portal at a remote member's address needs portal.member", async (t) => {

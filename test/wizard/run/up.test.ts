@@ -317,7 +317,10 @@ test('down also stops a member that the plan does not name any more, and works w
 test('down in a folder without a plan fails with a hint', async (t) => {
   const { code, stderr } = await quorate(['down', '--dir', '/nonexistent']);
   t.is(code, 1);
-  t.regex(stderr, /^error: there is no plan at \/nonexistent\/quorate\.yaml\nhint: quorate init creates one/);
+  t.regex(
+    stderr,
+    /^error: there is no plan at \/nonexistent\/quorate\.yaml\nhint: quorate init --dir \/nonexistent creates one/,
+  );
   const { dir } = await plannedCluster(t);
   const inside = await quorate(['down', '--dir', join(dir, 'quorate')]);
   t.true(inside.stderr.endsWith(`hint: add --dir ${dir}, which has a plan\n`), inside.stderr);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { currentUsername, readTextIfPresent } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { planFile } from '../../workspace/layout.js';
@@ -53,6 +54,6 @@ export async function withDecisionContext<Result>(
 /** The invitations that are neither used nor expired. @throws WizardError `not-running` */
 export function pendingInvitations({ store }: PortalView, now: Date): readonly InvitationWithId[] {
   if (store === undefined)
-    throw new WizardError('not-running', 'the cluster does not answer', { hint: 'quorate status shows why' });
+    throw new WizardError('not-running', 'the cluster does not answer', { hint: `${command('status')} shows why` });
   return store.invitations.filter((each) => isPending(each, now));
 }

@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
 import { HistoryFile } from '../history/file.js';
@@ -16,7 +17,8 @@ export const journalFolderFor = (folder: string): string => `${resolve(folder)}-
 /** The journal of a portal that runs from DIR. */
 export const journalFolderIn = (dir: string): string => journalFolderFor(join(dir, portalFolder()));
 
-const remedy = 'restore it from a backup; or delete it, and run quorate device list while portal and cluster run';
+const remedy = (): string =>
+  `restore it from a backup; or delete it, and run ${command('device list')} while portal and cluster run`;
 
 /**
  * The portal's issued certificates, revocations, history and accounts, on its own disk, where a restore of the store does not roll them
@@ -47,7 +49,7 @@ export class Journal {
   }
 
   find(serial: string): Promise<IssuedCertificate | undefined> {
-    return readJsonFile(this.#pathOf(serial), certificateSchema, remedy);
+    return readJsonFile(this.#pathOf(serial), certificateSchema, remedy());
   }
 
   async certificates(): Promise<readonly IssuedCertificate[]> {
@@ -60,7 +62,7 @@ export class Journal {
   }
 
   async revocations(): Promise<Revocations> {
-    return (await readJsonFile(this.#revocations, revocationsSchema, remedy)) ?? noRevocations;
+    return (await readJsonFile(this.#revocations, revocationsSchema, remedy())) ?? noRevocations;
   }
 
   /** Adds revocations. @returns all of them, once they are on disk */

@@ -12,6 +12,7 @@ import {
   type Subtree,
 } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { pluralize } from '../../text/shown.js';
 import { nextPkiFolder } from '../../workspace/layout.js';
@@ -100,13 +101,13 @@ async function existing(dir: string, paths: readonly string[]): Promise<readonly
 /** Refuses to create a CA if DIR has certificates of a lost one: they could neither be renewed nor verified. */
 function authorityLost(path: string, orphans: readonly string[]): WizardError {
   const what = `the CA in ${path} is missing, but it has issued ${pluralize(orphans.length, 'certificate')}, such as ${orphans[0]}`;
-  const hint = `restore ${path} from a backup, import the CA with quorate cert ca-import, or move members/ and users/ away to start with a new CA`;
+  const hint = `restore ${path} from a backup, import the CA with ${command('cert ca-import')}, or move members/ and users/ away to start with a new CA`;
   return new WizardError('authority-incomplete', what, { hint });
 }
 
 /** Apply does not replace a root CA by an intermediate one: members and clients have to trust both for a while. */
 function noIntermediate(path: string, { commonName }: Certificate): WizardError {
   const what = `the plan needs an intermediate CA, but ${commonName} in ${path} is a root CA`;
-  const hint = 'set pki.authority to root in the plan, or replace the CA: quorate cert rotate-ca';
+  const hint = [{ text: 'set pki.authority to root in the plan, or replace the CA', command: ['cert', 'rotate-ca'] }];
   return new WizardError('authority-differs', what, { hint });
 }

@@ -13,6 +13,7 @@ import {
   readBundle,
 } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
 import { didYouMean } from '../../text/nearest.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
@@ -130,10 +131,9 @@ function issuedPaths(profile: (typeof issued)[number], dir: string, ca: string):
 /**
  * Exports a member's certificates and those of kubeadm's two clients, in the layout of /etc/kubernetes/pki. The CA key is not
  * included, so that quorate renews the certificates, not kubeadm.
- * @param flag ` --dir X` for commands in messages, where it is needed
  * @throws WizardError `usage`, `not-issued` with the commands to run first · PkiError
  */
-export async function kubeadmExport(what: string, plan: Plan, dir: string, flag: string): Promise<ExportedFile[]> {
+export async function kubeadmExport(what: string, plan: Plan, dir: string): Promise<ExportedFile[]> {
   const planned = plannedCertificates(plan, dir);
   const [server, peer] = planned.filter(({ use, commonName }) => use !== 'client' && commonName === what);
   if (server === undefined || peer === undefined) throw noMember(what, plan);
@@ -143,18 +143,18 @@ export async function kubeadmExport(what: string, plan: Plan, dir: string, flag:
     'healthcheck-client': issuedPaths('healthcheck-client', dir, server.ca),
     'apiserver-etcd-client': issuedPaths('apiserver-etcd-client', dir, server.ca),
   };
-  await refuseMissing(paths, flag);
+  await refuseMissing(paths);
   const read = await Promise.all(
     Object.entries(paths).map(async ([use, each]) => [use, await readBundle(each)] as const),
   );
   return kubeadmFiles(Object.fromEntries(read) as Record<KubeadmUse, Bundle>);
 }
 
-async function refuseMissing(paths: Readonly<Record<KubeadmUse, BundlePaths>>, flag: string): Promise<void> {
+async function refuseMissing(paths: Readonly<Record<KubeadmUse, BundlePaths>>): Promise<void> {
   const exists = await Promise.all(issued.map((profile) => pathExists(paths[profile].certificate)));
   const missing = issued.filter((_, index) => !exists[index]);
   if (missing.length === 0) return;
-  const commands = missing.map((profile) => `quorate cert issue ${profile}${flag}`);
+  const commands = missing.map((profile) => command('cert issue', profile));
   const what = `missing certificates: ${missing.join(', ')}`;
   throw new WizardError('not-issued', what, { missing, hint: commands.join(' && ') });
 }

@@ -1,6 +1,7 @@
 // An entry of the inventory, and the rule for what is due. Pure.
 
 import { type Certificate, dayMs, earlyRenewalTime, renewalTime } from '#pki';
+import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
 
@@ -54,10 +55,7 @@ export interface InventoryEntry extends Observation {
   readonly hasOldCa?: boolean;
 }
 
-export interface InventoryContext extends Pick<Session, 'dir' | 'now' | 'signal'> {
-  /** ` --dir DIR`, where hints need it. */
-  readonly flag: string;
-}
+export type InventoryContext = Pick<Session, 'dir' | 'now' | 'signal'>;
 
 const hourMs = 3_600_000;
 
@@ -113,7 +111,7 @@ export function describeEntry(entry: InventoryEntry): string {
 const maxWarningsPerKind = 10;
 
 /** A line for each entry, up to a limit: a portal that is down affects every device. */
-export function formatWarnings(entries: readonly InventoryEntry[], flag: string): readonly string[] {
+export function formatWarnings(entries: readonly InventoryEntry[]): readonly string[] {
   return [...new Set(entries.map(({ kind }) => kind))].flatMap((kind) => {
     const alike = entries.filter((entry) => entry.kind === kind);
     const omitted = alike.length - maxWarningsPerKind;
@@ -121,7 +119,7 @@ export function formatWarnings(entries: readonly InventoryEntry[], flag: string)
       ...alike
         .slice(0, maxWarningsPerKind)
         .map((entry) => `${describeEntry(entry)}${entry.certificate === undefined ? '' : `: ${entry.next}`}`),
-      ...(omitted > 0 ? [`and ${omitted} more: quorate cert renew --check${flag}`] : []),
+      ...(omitted > 0 ? [`and ${omitted} more: ${command('cert renew --check')}`] : []),
     ];
   });
 }

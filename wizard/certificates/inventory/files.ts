@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { authorityFiles, type Certificate, pathExists, readCertificate, readCertificates } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { readCrlSerials } from '../../artifacts/reference.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { hasCluster, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -22,31 +23,27 @@ const readFile = (dir: string, where: string) =>
 export const firstToExpire = (chain: readonly Certificate[]): Certificate =>
   chain.reduce((first, each) => (each.notAfter < first.notAfter ? each : first));
 
-async function replaceCaHint(
-  plan: Plan,
-  chain: readonly Certificate[],
-  { dir, flag }: InventoryContext,
-): Promise<string> {
+async function replaceCaHint(plan: Plan, chain: readonly Certificate[], { dir }: InventoryContext): Promise<string> {
   if (plan.pki.authority === 'offline-root')
-    return `renew its certificate with the offline root, then run quorate cert ca-install FILE --root FILE${flag}`;
+    return `renew its certificate with the offline root, then run ${command('cert ca-install FILE --root FILE')}`;
   if (plan.cluster.run === 'external') return 'replace the CA with the tool that runs the members';
   if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
   const isCompanyCa = chain.length > 1 && !(await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate)));
   return isCompanyCa
-    ? `quorate cert rotate-ca --cert FILE --key FILE --root FILE${flag}, or quorate cert ca-request${flag}`
-    : `quorate cert rotate-ca${flag}`;
+    ? `${command('cert rotate-ca --cert FILE --key FILE --root FILE')}, or ${command('cert ca-request')}`
+    : command('cert rotate-ca');
 }
 
 /** The signing CA, then the one that members still use during a rotation. Each lasts as long as its whole chain. */
 export async function observeCas(plan: Plan, context: InventoryContext): Promise<readonly Observation[]> {
-  const { dir, flag } = context;
+  const { dir } = context;
   const lacksCa = await needsCaImport(plan, dir);
   return mapConcurrent([...new Set([pkiFolder, await serverCaFolder(dir)])], async (folder): Promise<Observation> => {
     const where = lacksCa ? (await adminFiles(dir)).ca : join(folder, authorityFiles.certificate);
     const isOld = folder !== pkiFolder;
     const source = { kind: 'ca', name: isOld ? 'old CA' : 'cluster CA', where, renewedBy: 'administrator' } as const;
     const chain = await readCertificates(join(dir, where)).catch(unobserved);
-    if ('reason' in chain) return { ...source, ...chain, next: `quorate doctor${flag}` };
+    if ('reason' in chain) return { ...source, ...chain, next: command('doctor') };
     // An adopted trust bundle is not a chain, and may contain CAs that are no longer used.
     const certificate = lacksCa ? chain[0] : firstToExpire(chain);
     return {
@@ -54,22 +51,22 @@ export async function observeCas(plan: Plan, context: InventoryContext): Promise
       certificate,
       title: `the ${isOld ? 'old CA' : 'CA certificate'} ${certificate.commonName}`,
       next: isOld
-        ? `distribute the new client kits, then run quorate cert rotate-ca --finish${flag}`
+        ? `distribute the new client kits, then run ${command('cert rotate-ca --finish')}`
         : await replaceCaHint(plan, chain, context),
     };
   });
 }
 
 /** Without `--yes`, a command that has no terminal uploads nothing. */
-const uploadOption = async (plan: Plan, dir: string): Promise<string> =>
-  (await runtimeFor(plan).driver.isDeployed(dir)) ? ' --yes' : '';
+const uploadOption = async (plan: Plan, dir: string): Promise<string[]> =>
+  (await runtimeFor(plan).driver.isDeployed(dir)) ? ['--yes'] : [];
 
 /** The portal's CA, and its HTTPS certificate if the plan supplies one. */
-export async function observePortalFiles(plan: Plan, { dir, flag }: InventoryContext): Promise<readonly Observation[]> {
+export async function observePortalFiles(plan: Plan, { dir }: InventoryContext): Promise<readonly Observation[]> {
   const { portal } = plan;
   const at = (file: string): string => join(portalFolder(portal?.member), file);
   if (portal === undefined || !(await pathExists(join(dir, at(portalFiles.authority))))) return [];
-  const next = `quorate apply${await uploadOption(plan, dir)}${flag}`;
+  const next = command('apply', ...(await uploadOption(plan, dir)));
   const ca = await readFile(dir, at(portalFiles.authority));
   const found: Observation[] = [{ ...ca, kind: 'portal-ca', name: 'portal CA', renewedBy: 'upkeep', next }];
   if (portal.certificate !== undefined)
@@ -95,10 +92,10 @@ export async function observeAdoptedClient(dir: string): Promise<Observation> {
 /** @param managed if the caller has read them with their keys; otherwise only the certificates are read */
 export async function readFileEntries(
   plan: Plan,
-  { dir, flag, now }: InventoryContext,
+  { dir, now }: InventoryContext,
   managed: readonly ManagedCertificate[] | undefined,
 ): Promise<readonly InventoryEntry[]> {
-  const next = `quorate cert renew${await uploadOption(plan, dir)}${flag}`;
+  const next = command('cert renew', ...(await uploadOption(plan, dir)));
   const entryOf = ({ name, artifact }: CertificateRef, found: Pick<Observation, 'certificate' | 'reason'>) => {
     const member = plan.members.find((each) => name.startsWith(`${each.name}/`));
     const source = { kind: 'file', name, where: artifact.path, renewedBy: 'upkeep', next } as const;

@@ -3,6 +3,7 @@
 import { type LeafProfile, parseCertificate } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
@@ -43,10 +44,10 @@ export async function observeForeignMember(
   member: Member,
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
-  const { dir, flag, signal } = context;
+  const { dir, signal } = context;
   const { layout, texts } = runtimeFor(plan);
   const folder = layout.kubeadmPki;
-  const ownWay = folder === undefined ? texts.deliver(dir, flag) : `quorate cert renew --yes${flag}`;
+  const ownWay = folder === undefined ? texts.deliver(dir) : command('cert renew --yes');
   const otherWay =
     folder === undefined ? 'renew it with the tool that issued it' : `on ${member.name}: kubeadm certs renew all`;
   const renewal: Pick<Observation, 'member' | 'renewedBy' | 'next'> =
@@ -74,8 +75,8 @@ export async function observeForeignMember(
 }
 
 /** The copies of the API server's certificate, as recorded when they were delivered. */
-export async function observeControlPlane(plan: Plan, { dir, flag }: InventoryContext): Promise<Observation[]> {
-  const commands = `quorate cert renew${flag} && quorate kubeadm${flag}`;
+export async function observeControlPlane(plan: Plan, { dir }: InventoryContext): Promise<Observation[]> {
+  const commands = `${command('cert renew')} && ${command('kubeadm')}`;
   return (await controlPlaneCopiesInUse(plan, dir)).map(([host, copy]) => ({
     kind: 'control-plane',
     certificate: { serial: copy.serial, ...parseValidity(copy) },

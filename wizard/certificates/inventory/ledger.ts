@@ -2,7 +2,7 @@
 
 import { basename, dirname, join } from 'node:path';
 import { authorityFiles, dayMs, haveSameKey, type Ledger, type LedgerEntry, peerName } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import { apiServerUser } from '../../plan/applications.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -61,12 +61,12 @@ function isSuccessor(ledgers: readonly Ledger[], current: LedgerEntry, entry: Le
   return !related.some((each) => each.at <= entry.at && hasItsKey(each));
 }
 
-function observeSingle(entry: LedgerEntry, flag: string): Observation {
+function observeSingle(entry: LedgerEntry): Observation {
   const { serial, profile, organization } = entry;
   const name = ledgerEntryName(entry);
   const names = entry.names.filter((each) => each !== name && each !== peerName);
   const words = [profile, name, ...names, ...(organization === undefined ? [] : ['--organization', organization])];
-  const issue = `quorate cert issue ${words.map(quoteShellIfNeeded).join(' ')} --out FOLDER${flag}`;
+  const issue = command('cert issue', ...words, '--out', 'FOLDER');
   return {
     kind: 'single',
     name: `ledger/${holderOf(entry)}`,
@@ -75,19 +75,15 @@ function observeSingle(entry: LedgerEntry, flag: string): Observation {
     certificate: { serial, ...parseValidity(entry) },
     // Short-lived certificates are usually requested by a program.
     renewedBy: lifetimeOf(entry) > monthMs ? 'administrator' : 'other-tool',
-    next: `${issue}, with --csr FILE to keep its key; if it is no longer used: quorate cert revoke ${serial}${flag}`,
+    next: `${issue}, with --csr FILE to keep its key; if it is no longer used: ${command('cert revoke', serial)}`,
   };
 }
 
-function observeCopy(
-  entry: LedgerEntry,
-  { name, where }: InventoryEntry,
-  { dir, flag }: InventoryContext,
-): Observation {
+function observeCopy(entry: LedgerEntry, { name, where }: InventoryEntry, { dir }: InventoryContext): Observation {
   const { serial, profile } = entry;
   const replace =
     profile === 'metrics-client' && basename(name) === 'metrics'
-      ? `quorate monitoring FOLDER${flag}`
+      ? command('monitoring FOLDER')
       : `copy ${join(dir, where.startsWith(kitsFolder) ? dirname(where) : where)} to where it is used`;
   return {
     kind: 'copy',
@@ -96,13 +92,13 @@ function observeCopy(
     where: `serial ${serial}`,
     certificate: { serial, ...parseValidity(entry) },
     renewedBy: 'administrator',
-    next: `${replace}; once no client uses the old one: quorate cert revoke ${serial} --reason superseded${flag}`,
+    next: `${replace}; once no client uses the old one: ${command('cert revoke', serial, '--reason', 'superseded')}`,
     advisory: true,
   };
 }
 
 /** By default a list lasts as long as its CA, and needs no entry of its own. */
-function observeCrl(ledger: Ledger, ca: InventoryEntry | undefined, { flag, now }: InventoryContext): Observation[] {
+function observeCrl(ledger: Ledger, ca: InventoryEntry | undefined, { now }: InventoryContext): Observation[] {
   const { thisUpdate: notBefore, nextUpdate: notAfter } = ledger.listState();
   if (notBefore === undefined || notAfter === undefined) return [];
   const certificate = parseValidity({ notBefore, notAfter });
@@ -115,7 +111,7 @@ function observeCrl(ledger: Ledger, ca: InventoryEntry | undefined, { flag, now 
       where: join(pkiFolder, authorityFiles.crlPem),
       certificate,
       renewedBy: 'upkeep',
-      next: `quorate cert crl --renew${flag}`,
+      next: command('cert crl --renew'),
       // Upkeep renews it only once it is due.
       advisory: now() < certificate.notAfter,
     },
@@ -140,7 +136,7 @@ export async function observeLedger(
   context: InventoryContext,
   inDir: readonly InventoryEntry[],
 ): Promise<readonly Observation[]> {
-  const { dir, flag } = context;
+  const { dir } = context;
   const now = context.now();
   const files = new Map(inDir.map((each) => [each.certificate?.serial, each]));
   const tracksApiServer = (await controlPlaneCopiesInUse(plan, dir)).length > 0;
@@ -165,7 +161,7 @@ export async function observeLedger(
       if (file !== undefined && !copies.has(file) && isDue(entry) && Date.parse(entry.notAfter) > +now)
         copies.set(file, observeCopy(entry, file, context));
     }
-    const singles = single === undefined || isObservedElsewhere(plan, single) ? [] : [observeSingle(single, flag)];
+    const singles = single === undefined || isObservedElsewhere(plan, single) ? [] : [observeSingle(single)];
     return [...copies.values(), ...singles];
   }
 
@@ -180,7 +176,7 @@ export async function observeLedger(
       title: 'single certificates',
       where: join(pkiFolder, authorityFiles.ledger),
       renewedBy: 'administrator',
-      next: `quorate doctor${flag}`,
+      next: command('doctor'),
       advisory: true,
     },
   ]);

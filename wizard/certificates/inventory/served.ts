@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseServedChain } from '#pki';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -88,13 +89,11 @@ export async function observeOwnMembers(
   members: readonly Member[],
   files: readonly InventoryEntry[],
 ): Promise<readonly Observation[]> {
-  const { dir, flag } = context;
+  const { dir } = context;
   const { driver, texts } = runtimeFor(plan);
   const [isManaged, isDeployed] = [await driver.isManaged(dir), await driver.isDeployed(dir)];
   const servers = members.flatMap((member) => {
-    const next = isDeployed
-      ? `quorate deploy --certificates${flag}`
-      : (texts.deliver(dir, flag, member) ?? `quorate doctor${flag}`);
+    const next = isDeployed ? command('deploy --certificates') : (texts.deliver(dir, member) ?? command('doctor'));
     return portsOf(member).map((port) => ({ ...port, member, next, isManaged }));
   });
   const fileOf = (server: Server) => files.find(({ name }) => name === server.name);
@@ -108,7 +107,7 @@ export async function observePortal(
   files: readonly InventoryEntry[],
 ): Promise<readonly Observation[]> {
   if (portal === undefined) return [];
-  const { signal, flag } = context;
+  const { signal } = context;
   const { host, port, member, url } = portal;
   const path = join(portalFolder(member), portalFiles.certificate);
   const file = files.find(({ where }) => where === path);
@@ -121,6 +120,6 @@ export async function observePortal(
   const next =
     member === undefined
       ? `copy ${join(context.dir, portalFolder())} to where the portal runs, or restart it`
-      : `quorate deploy --certificates${flag}`;
+      : command('deploy --certificates');
   return compareWithFile({ name: 'portal/server', endpoint: { host, port }, next, isManaged: true }, file, context);
 }

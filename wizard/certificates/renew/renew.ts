@@ -6,6 +6,7 @@ import { handlerOf } from '../../artifacts/kinds.js';
 import { requirePeerNameKept } from '../../artifacts/peer-domain.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { membersFolder } from '../../workspace/layout.js';
 import { takeLock } from '../../workspace/lock.js';
@@ -81,8 +82,8 @@ function refuseCompromised(held: readonly ManagedCertificate[]): void {
   const compromised = affected.map(({ name }) => name);
   const what = `the key of ${compromised.join(', ')} is compromised: it gets no new certificate`;
   const hint = affected.every(({ artifact }) => artifact.kind === 'key-pair')
-    ? `quorate cert renew ${compromised.join(' ')} --new-key`
-    : 'quorate cert renew NAME --new-key; users who keep their own key run quorate user request NAME';
+    ? command('cert renew', ...compromised, '--new-key')
+    : `${command('cert renew NAME --new-key')}; users who keep their own key run quorate user request NAME`;
   throw new WizardError('key-compromised', what, { compromised, hint });
 }
 
@@ -93,7 +94,7 @@ function refuseMissing(held: readonly ManagedCertificate[]): void {
     .map(({ name }) => name);
   if (missing.length === 0) return;
   const what = `can't renew ${missing.join(', ')}: certificate or key is missing, or they don't match`;
-  throw new WizardError('plan-differs', what, { missing, hint: 'quorate apply fixes that' });
+  throw new WizardError('plan-differs', what, { missing, hint: `${command('apply')} fixes that` });
 }
 
 function cancelled(done: number, all: number): WizardError {

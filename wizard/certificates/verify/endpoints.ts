@@ -17,7 +17,6 @@ import { type VerificationResult, verifyCrls } from './verify.js';
 interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
   readonly plan: Plan | undefined;
   readonly register: LedgerLookup | undefined;
-  readonly flag: string;
   /** CA certificate and revocation list; by default those of DIR. */
   readonly ca?: string | undefined;
   readonly crl?: string | undefined;
@@ -30,13 +29,13 @@ export async function verifyServedCertificates(
   endpoints: readonly Endpoint[],
   options: ServedOptions,
 ): Promise<VerificationResult[]> {
-  const { register, dir, flag, ca, crl, now, signal } = options;
+  const { register, dir, ca, crl, now, signal } = options;
   const authority = authorityPaths(dir);
   const caPath = ca ?? (await trustBundlePath(dir));
   const lists = crl === undefined ? (ca === undefined ? authority.lists : []) : [crl];
   const [trusted, { list }] = await Promise.all([
     readCertificates(caPath),
-    verifyCrls(lists, ca ?? authority.certificate, { dir, flag, now: now() }),
+    verifyCrls(lists, ca ?? authority.certificate, { dir, now: now() }),
   ]);
   const targets = await mapConcurrent(endpoints, (endpoint) => targetOf(endpoint, options));
   return mapConcurrent(targets, async (target) => {
@@ -46,7 +45,7 @@ export async function verifyServedCertificates(
     return {
       title: target.title,
       where: endpointText(target.endpoint),
-      findings: addFixCommands(findings, undefined, ''),
+      findings: addFixCommands(findings, undefined),
     };
   });
 }

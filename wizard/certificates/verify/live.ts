@@ -10,6 +10,7 @@ import {
   parseServedChain,
   servedChainFindings,
 } from '#pki';
+import { command } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import {
   type Credentials,
@@ -82,7 +83,7 @@ function unreachable(path: string, error: HandshakeResult['error']): Finding {
     const hint = 'start it with certificates and https:// URLs';
     return finding('error', path, 'no-tls', 'the server does not use TLS', hint);
   }
-  return finding('error', path, 'unreachable', reasonOf(error), 'check that it is running: quorate status');
+  return finding('error', path, 'unreachable', reasonOf(error), `check that it is running: ${command('status')}`);
 }
 
 const reasonOf = (error: HandshakeResult['error']): string => {
@@ -167,7 +168,7 @@ function authenticationFindings(
         path,
         'refused',
         message,
-        "check that certificate with quorate cert verify; the reason is in the server's log",
+        `check that certificate with ${command('cert verify')}; the reason is in the server's log`,
       ),
     );
   }

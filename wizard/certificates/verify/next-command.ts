@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { Finding, FindingCode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import type { VerifyTarget } from './subject.js';
 
 // Finds the command that fixes a problem.
@@ -22,34 +23,32 @@ const fixes: readonly (readonly [Fix, readonly FindingCode[]])[] = [
 
 const moved = (path: string): string => `mv ${quoteShellIfNeeded(path)} ${quoteShellIfNeeded(`${path}.old`)}`;
 
-/** Adds the next command to each finding. Those that need a new certificate get the same one. @param flag ` --dir DIR` if needed */
+/** Adds the next command to each finding. Those that need a new certificate get the same one. */
 export function addFixCommands(
   findings: readonly Finding[],
   subject: VerifyTarget | undefined,
-  flag: string,
 ): readonly (Finding & { readonly next?: string })[] {
   const [fix] = fixes.find(([, codes]) => findings.some(({ code }) => codes.includes(code))) ?? [];
-  const command = fix && subject && commandFor(fix, subject, flag);
+  const fixCommand = fix && subject && commandFor(fix, subject);
   return findings.map((finding) => {
-    const isFixed = command !== undefined && fixes.some(([, codes]) => codes.includes(finding.code));
-    const next = isFixed ? command : finding.hint;
+    const isFixed = fixCommand !== undefined && fixes.some(([, codes]) => codes.includes(finding.code));
+    const next = isFixed ? fixCommand : finding.hint;
     return next === undefined ? finding : { ...finding, next };
   });
 }
 
 /** Undefined if another tool created the certificate. */
-function commandFor(fix: Fix, { maker, certificate, key }: VerifyTarget, flag: string): string | undefined {
+function commandFor(fix: Fix, { maker, certificate, key }: VerifyTarget): string | undefined {
   if (maker === 'other') return undefined;
   if ('profile' in maker) {
     // `cert issue` does not overwrite files.
     const there = [certificate, ...(key === undefined ? [] : [key])].map(moved);
-    const [profile, name] = [maker.profile, basename(certificate, '.crt')].map(quoteShellIfNeeded);
-    return [...there, `quorate cert issue ${profile} ${name}${flag}`].join(' && ');
+    return [...there, command('cert issue', maker.profile, basename(certificate, '.crt'))].join(' && ');
   }
   if (fix === 'renew' || fix === 'new-key') {
-    const option = fix === 'new-key' && key !== undefined ? ' --new-key' : '';
-    return `quorate cert renew ${quoteShellIfNeeded(maker.plan)}${option}${flag}`;
+    const option = fix === 'new-key' && key !== undefined ? ['--new-key'] : [];
+    return command('cert renew', maker.plan, ...option);
   }
   const away = fix === 'move-certificate' ? certificate : fix === 'move-key' ? key : undefined;
-  return [...(away === undefined ? [] : [moved(away)]), `quorate apply${flag}`].join(' && ');
+  return [...(away === undefined ? [] : [moved(away)]), command('apply')].join(' && ');
 }

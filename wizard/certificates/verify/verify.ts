@@ -11,6 +11,7 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
@@ -28,8 +29,6 @@ export interface VerificationResult {
 
 export interface VerifyOptions {
   readonly dir: string;
-  /** ` --dir DIR` if needed. */
-  readonly flag: string;
   readonly now: Date;
 }
 
@@ -43,31 +42,31 @@ export interface RevocationSources {
 export const verifyCertificates = (
   subjects: readonly VerifyTarget[],
   known: RevocationSources,
-  { flag, now }: VerifyOptions,
+  { now }: VerifyOptions,
 ): Promise<VerificationResult[]> =>
   mapConcurrent(subjects, async (subject) => ({
     title: subject.title,
     where: subject.certificate,
-    findings: addFixCommands(await inspectCertificate({ ...subject, ...known, now }), subject, flag),
+    findings: addFixCommands(await inspectCertificate({ ...subject, ...known, now }), subject),
   }));
 
 /** Checks CA certificates. */
-export async function verifyAuthority(ca: string, { flag, now }: VerifyOptions): Promise<VerificationResult> {
+export async function verifyAuthority(ca: string, { now }: VerifyOptions): Promise<VerificationResult> {
   return {
     title: 'CA',
     where: ca,
-    findings: addFixCommands(await inspectAuthority(ca, [], now), undefined, flag),
+    findings: addFixCommands(await inspectAuthority(ca, [], now), undefined),
   };
 }
 
 /** Checks the CA in DIR: missing files, certificates, modes of the keys. */
-export async function verifyDirAuthority({ dir, flag, now }: VerifyOptions): Promise<VerificationResult> {
+export async function verifyDirAuthority({ dir, now }: VerifyOptions): Promise<VerificationResult> {
   const { certificate, keys } = authorityPaths(dir);
   const found = await authorityState(join(dir, pkiFolder));
   const broken = found.state === 'broken' ? [brokenAuthority(certificate, found.error)] : [];
   const findings = [...broken, ...(await inspectAuthority(certificate, keys, now))];
   const said = broken.length > 0 ? findings.filter(({ code }) => code !== 'valid') : findings;
-  return { title: 'CA', where: certificate, findings: addFixCommands(said, undefined, flag) };
+  return { title: 'CA', where: certificate, findings: addFixCommands(said, undefined) };
 }
 
 const brokenAuthority = (path: string, { message, hint }: PkiError): Finding => ({
@@ -82,20 +81,20 @@ const brokenAuthority = (path: string, { message, hint }: PkiError): Finding => 
 export async function verifyCrls(
   paths: readonly string[],
   ca: string,
-  { flag, now }: VerifyOptions,
+  { now }: VerifyOptions,
 ): Promise<{ readonly verified: VerificationResult[]; readonly list: ParsedCrl | undefined }> {
   const trusted = await readCertificates(ca).catch(() => []);
   const read = await mapConcurrent(paths, (path) => inspectCrl(path, trusted, now));
   const verified = read.map(({ findings }, index) => ({
     title: 'revocation list',
     where: paths[index] ?? '',
-    findings: addFixCommands(findings, undefined, flag),
+    findings: addFixCommands(findings, undefined),
   }));
   return { verified, list: read.find(({ list }) => list !== undefined)?.list };
 }
 
 /** Finds copies of the CA certificates that are incomplete. */
-export async function verifyTrustBundles(plan: Plan, { dir, flag }: VerifyOptions): Promise<VerificationResult[]> {
+export async function verifyTrustBundles(plan: Plan, { dir }: VerifyOptions): Promise<VerificationResult[]> {
   const ca = authorityPaths(dir).certificate;
   // Only root certificates are trusted; servers present the intermediates.
   const own = (await readCertificates(ca).catch(() => [])).filter(isRoot);
@@ -109,14 +108,12 @@ export async function verifyTrustBundles(plan: Plan, { dir, flag }: VerifyOption
     if (missing.length === 0) return [];
     const message = `missing CA certificate: ${missing.map(({ commonName }) => commonName).join(', ')}`;
     const finding = { code: 'trust-differs', severity: 'error', message, path } as const;
-    return [
-      { title: 'copy of the CA certificate', where: path, findings: [{ ...finding, next: `quorate apply${flag}` }] },
-    ];
+    return [{ title: 'copy of the CA certificate', where: path, findings: [{ ...finding, next: command('apply') }] }];
   });
 }
 
 /** Finds members' copies of the revocation list that are outdated. */
-export async function verifyCrlCopies(plan: Plan, { dir, flag }: VerifyOptions): Promise<VerificationResult[]> {
+export async function verifyCrlCopies(plan: Plan, { dir }: VerifyOptions): Promise<VerificationResult[]> {
   // `verifyCrls` reports an unreadable list.
   const copies = await inspectCrlCopies(plan, dir).catch(() => []);
   return copies
@@ -128,7 +125,7 @@ export async function verifyCrlCopies(plan: Plan, { dir, flag }: VerifyOptions):
       return {
         title: 'copy of the revocation list',
         where,
-        findings: [{ ...finding, next: `quorate apply${flag}` }],
+        findings: [{ ...finding, next: command('apply') }],
       };
     });
 }

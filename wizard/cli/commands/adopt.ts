@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { ensureFolder, parseCertificate, privateMode, publicMode, readClientFiles, writeNewFile } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted-plan.js';
 import { discoverClientCertificates } from '../../operations/adopt/clients.js';
@@ -36,12 +36,12 @@ export async function adoptCommand(context: Context, given: Options<'adopt'>): P
   const existing = await findPlan(context);
   return adopt(context, given, existing).catch((cause: unknown) => {
     if (!(cause instanceof ClusterError) || !cause.message.includes('certificate has expired')) throw cause;
-    throw new ClusterError(cause.code, cause.message, { cause, hint: expiredCertificatesHint(existing, context.flag) });
+    throw new ClusterError(cause.code, cause.message, { cause, hint: expiredCertificatesHint(existing) });
   });
 }
 
 async function adopt(context: Context, given: Options<'adopt'>, existing: Plan | undefined): Promise<ExitCode> {
-  const { dir, flag, terminal, signal } = context;
+  const { dir, terminal, signal } = context;
   if (existing !== undefined && !runtimeFor(existing).layout.hasMemberFiles) return refresh(context, given, existing);
   if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
   if (existing !== undefined) {
@@ -67,7 +67,7 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
     const unsafe = dedupeAndSortFindings([
       ...(await examineUnmanagedCluster(store, { ...context, note: terminal.say })),
       ...(await openPeerPortFindings(running.members, signal)),
-    ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients, flag) } : found));
+    ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
     if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });
     else {
       terminal.result(path);
@@ -79,7 +79,7 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
         `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
       );
     if (await needsCaImport(plan, dir)) sayNext(context, given, hasKit);
-    else terminal.say(`next: quorate apply${flag}`);
+    else terminal.say(`next: ${command('apply')}`);
     for (const line of runtime.texts.adoption(dir)) terminal.say(line);
     return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
   });
@@ -142,8 +142,8 @@ function sayWritten({ terminal }: Context, { members, access }: Plan, leftOut: r
     terminal.say(`kept in the cluster, but omitted from the plan, which can't express them: ${leftOut.join(', ')}`);
 }
 
-function sayNext({ terminal, flag }: Context, { cacert }: Options<'adopt'>, hasKit: boolean): void {
-  const ca = typeof cacert === 'string' ? quoteShellIfNeeded(cacert) : 'CA-CERTIFICATE';
-  terminal.say(`next, with the key of its CA: quorate cert ca-import ${ca} CA-KEY${flag} && quorate apply${flag}`);
-  if (hasKit) terminal.say(`commands that issue no certificates work without the CA key: quorate status${flag}`);
+function sayNext({ terminal }: Context, { cacert }: Options<'adopt'>, hasKit: boolean): void {
+  const ca = typeof cacert === 'string' ? cacert : 'CA-CERTIFICATE';
+  terminal.say(`next, with the key of its CA: ${command('cert ca-import', ca, 'CA-KEY')} && ${command('apply')}`);
+  if (hasKit) terminal.say(`commands that issue no certificates work without the CA key: ${command('status')}`);
 }

@@ -105,7 +105,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   if (given.json === true) terminal.json({ dir, steps: steps.map(stepJson) });
   terminal.done(`${dir} is up to date${steps.length === 0 ? '' : ` (${pluralize(steps.length, 'change')})`}`);
   const runtime = runtimeFor(plan);
-  const install = runtime.texts.deliver(dir, flag);
+  const install = runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
     terminal.sayOnce(`to install the changed files: ${install}`);
   const users = await reconcileUsersAndReport(context, plan, { updatesPortal: true });

@@ -16,9 +16,9 @@ import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { reconcileUsersAndReport } from './user/reconcile.js';
 
-function needsRoot(dir: string): WizardError {
+function needsRoot(): WizardError {
   const what = 'enabling auth needs a certificate for root, which can only be issued with the CA key';
-  return new WizardError('authority-incomplete', what, { hint: importCaHint(dir) });
+  return new WizardError('authority-incomplete', what, { hint: importCaHint() });
 }
 
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<void> {
@@ -37,7 +37,7 @@ export async function bootstrapAuth(
     const mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
     if (mayLockOut) {
       // Only root's certificate is sure to be accepted afterwards.
-      if ((await adminFiles(dir)) === adoptedFiles) throw needsRoot(dir);
+      if ((await adminFiles(dir)) === adoptedFiles) throw needsRoot();
       await confirmLockout(context, plan, client, given);
       terminal.say(disableAuthHint(plan, dir));
     } else if (given.yes !== true) await checkApiServerUser(client, plan, context);

@@ -10,6 +10,8 @@ import type { OptionValues } from './syntax.js';
 export interface Context extends Session {
   readonly terminal: Terminal;
   readonly passphrases: Passphrases;
+  /** Whether `--dir` was given. */
+  readonly hasDirOption: boolean;
   /** ` --dir DIR` as it was typed, for commands in messages; empty where DIR is the default. */
   readonly flag: string;
   readonly environment: Readonly<Record<string, string | undefined>>;

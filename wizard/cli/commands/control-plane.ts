@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { controlPlaneFolder } from '../../workspace/control-plane.js';
 import { kubeadmFolder } from '../../workspace/layout.js';
@@ -16,11 +17,11 @@ export const restartApiServerHint = `ssh root@HOST 'crictl stop $(crictl ps -q -
 
 /** Uploads DIR/kubeadm to these hosts, if that is confirmed. @throws WizardError `host-failed` after it has tried all */
 export async function uploadToControlPlane(context: Context, plan: Plan, hosts: readonly string[]): Promise<void> {
-  const { terminal, flag } = context;
+  const { terminal } = context;
   if (hosts.length === 0) return;
   if (!(await context.confirm(`Upload the API server's certificate to ${hosts.join(', ')} over SSH now?`)))
     return terminal.warn(
-      `${hosts.join(', ')}: the API server's new files are not on the hosts yet: quorate kubeadm --yes${flag}`,
+      `${hosts.join(', ')}: the API server's new files are not on the hosts yet: ${command('kubeadm --yes')}`,
     );
   const { deliverToControlPlane } = await import('../../operations/control-plane.js');
   const { updated, withNewCa, failures } = await deliverToControlPlane(context, plan, hosts);

@@ -1,4 +1,4 @@
-import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import {
   findRevokedUsersAndMembers,
   recoverRevocationsFromCrl,
@@ -13,7 +13,7 @@ import { type Options, resolveOptionalPath } from './options.js';
 
 /** `quorate deploy --recover`. It deploys nothing: the plan may have users and members that the lost copy had removed. */
 export async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   await requireConfirmation(context, given, `Continue from ${dir}? Other copies of it will be refused from now on.`);
   const options = openWorkspace(context, plan);
   const list = resolveOptionalPath(given.crl);
@@ -26,11 +26,9 @@ export async function deployRecoverCommand(context: Context, given: Options<'dep
   for (const { message } of failures) terminal.warn(`${message}; repeat this command when that host is back`);
   const renewed = [...members, ...users.filter((name) => name === rootUserAndRole)];
   if (renewed.length > 0)
-    terminal.say(`first replace these revoked certificates: quorate cert renew ${renewed.join(' ')}${flag}`);
+    terminal.say(`first replace these revoked certificates: ${command('cert renew', ...renewed)}`);
   for (const name of users.filter((each) => each !== rootUserAndRole))
-    terminal.say(
-      `the certificate of ${name} is revoked; if the user was removed: quorate user remove ${quoteShellIfNeeded(name)}${flag}`,
-    );
-  terminal.say(`update the plan where quorate member list${flag} and quorate access plan${flag} show differences`);
-  terminal.say(`then: quorate deploy${list === undefined ? '' : ' --script FOLDER'}${flag}`);
+    terminal.say(`the certificate of ${name} is revoked; if the user was removed: ${command('user remove', name)}`);
+  terminal.say(`update the plan where ${command('member list')} and ${command('access plan')} show differences`);
+  terminal.say(`then: ${command(list === undefined ? 'deploy' : 'deploy --script FOLDER')}`);
 }

@@ -106,7 +106,7 @@ async function conclude(
   terminal.done('verified: a key was written, read and deleted');
   if (names.includes(plan.portal?.member ?? ''))
     await startPortalOnHost(context, plan).catch(warnOfPortalError(context));
-  const advice = await portalPlacementAdvice(plan, context.flag);
+  const advice = await portalPlacementAdvice(plan);
   if (advice !== undefined && !(await isPortalRunning(plan, context))) terminal.warn(advice);
   if (given.replaceCa === true)
     terminal.say(`the hosts trust only the CA in ${dir}: send clients of the other CA their new kits from users/`);

@@ -49,7 +49,7 @@ export async function readBundleState(dir: string): Promise<BundleState> {
 export async function deliverBundles(context: Context, plan: Plan, before: BundleState): Promise<void> {
   const { terminal, dir, flag } = context;
   const after = await readBundleState(dir);
-  const command = runtimeFor(plan).texts.deliver(dir, flag);
+  const command = runtimeFor(plan).texts.deliver(dir);
   if (after.manifests !== before.manifests && before.manifests !== '')
     terminal.sayOnce(`to install the changed files: ${command}`);
   if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;

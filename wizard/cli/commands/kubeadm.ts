@@ -1,4 +1,5 @@
 import { kubeadmVersions } from '#templates';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { addControlPlane } from '../../operations/control-plane.js';
 import { apiServerUser } from '../../plan/applications.js';
@@ -14,14 +15,14 @@ export async function kubeadmCommand(
   context: Context,
   { apiVersion = kubeadmVersions[0], json }: Options<'kubeadm'>,
 ): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
     throw usageError(`no --api-version ${String(apiVersion)}`, `use ${kubeadmVersions.join(' or ')}`);
   if (runtimeFor(await readPlan(context)).layout.kubeadmPki !== undefined)
     throw usageError(
       'kubeadm runs this etcd, so its API servers have their certificates',
-      `quorate user add ${apiServerUser} --role root${flag} keeps their access when auth is enabled`,
+      `${command('user add', apiServerUser, '--role', 'root')} keeps their access when auth is enabled`,
     );
   const isFirst = (await controlPlaneCopies.read(dir)) === undefined;
   const { plan, store, files, configuration } = await addControlPlane(createPlanEditOptions(context), version);
@@ -34,7 +35,7 @@ export async function kubeadmCommand(
   terminal.bytes(configuration);
   for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
   // The order matters: kubeadm rejects an unreachable etcd.
-  terminal.say(`next, when quorate status${flag} says healthy, and this configuration is in kubeadm.yaml:`);
+  terminal.say(`next, when ${command('status')} says healthy, and this configuration is in kubeadm.yaml:`);
   if (plan.controlPlane === undefined) terminal.sayCommands(`  ${copyToControlPlaneHint(plan, dir)}`);
   const which = isFirst ? 'the first control plane node' : 'unless the control plane runs already';
   terminal.sayCommands(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);

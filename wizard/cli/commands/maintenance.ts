@@ -1,4 +1,5 @@
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -31,7 +32,7 @@ export async function compactCommand(context: Context, given: Options<'compact'>
     if (given.json === true) terminal.json({ revision, isChanged });
     terminal.say(
       isChanged
-        ? `compacted to revision ${revision}; quorate defrag returns the space to the disks`
+        ? `compacted to revision ${revision}; ${command('defrag')} returns the space to the disks`
         : `the store is already compacted to revision ${revision} or later`,
     );
   });
@@ -62,7 +63,7 @@ export async function logsCommand(context: Context, given: Options<'logs'>): Pro
   const runtime = runtimeFor(plan);
   const { readLog } = runtime.driver;
   if (readLog === undefined || !(await runtime.driver.isManaged(context.dir)))
-    throw usageError('Quorate has not started these members', runtime.texts.restartMember(context.dir));
+    throw usageError('Quorate has not started these members', runtime.texts.restartMember());
   let code: ExitCode = exitCodes.done;
   for (const member of members) {
     const text = await readLog(context, member, lines).catch((error: unknown) => {

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { findInPath } from '../../system/find-in-path.js';
 import { kitFiles } from '../../workspace/layout.js';
-import { cliInvocationName } from '../typed.js';
 import type { Context } from './command.js';
 
 // Suggested next commands.
@@ -33,27 +33,23 @@ function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | un
 }
 
 /** Example commands for a running cluster, using etcdctl if it is installed and needs no tunnel. */
-export async function exampleCommandLines(
-  plan: Plan,
-  { dir, flag }: Context,
-  isDirect = true,
-): Promise<readonly string[]> {
+export async function exampleCommandLines(plan: Plan, { dir }: Context, isDirect = true): Promise<readonly string[]> {
   const user = exampleUser(plan);
   const key = exampleKey(plan, user);
   const put = key === undefined ? undefined : `put ${quoteShellIfNeeded(key)} world`;
-  const status = `${cliInvocationName()} status${flag}`;
+  const status = command('status');
   if (isDirect && (await findInPath('etcdctl')))
     return [
       `. ${quoteShellIfNeeded(join(dir, kitFiles(user.name).environment))}`,
       `etcdctl ${put ?? 'endpoint health'}`,
       status,
     ];
-  return put === undefined ? [status] : [`${cliInvocationName()} kv ${put}${flag}`, status];
+  return key === undefined ? [status] : [command('kv put', key, 'world'), status];
 }
 
 /** Suggests `quorate upkeep` when all members were started, unless it has run or has a timer. */
 export async function suggestUpkeep(
-  { terminal, dir, flag }: Context,
+  { terminal, dir }: Context,
   plan: Plan,
   started: readonly unknown[],
 ): Promise<void> {
@@ -63,5 +59,5 @@ export async function suggestUpkeep(
     import('../../operations/upkeep/timer.js'),
   ]);
   if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
-  terminal.next('for daily backups and renewed certificates', `quorate upkeep --install${flag}`);
+  terminal.next('for daily backups and renewed certificates', command('upkeep --install'));
 }

@@ -15,6 +15,6 @@ export async function addMemberStateToError(
   if (!isRefused || [given.endpoints, given.endpoint].some((named) => named !== undefined)) return error;
   const plan = await findPlan(context);
   if (plan === undefined || !(await isStopped(plan, context.dir))) return error;
-  const options = { cause: error, hint: upCommandLine(context.dir) };
+  const options = { cause: error, hint: upCommandLine() };
   return new WizardError('not-running', `${plan.cluster.name} is not running on this machine`, { ...options });
 }

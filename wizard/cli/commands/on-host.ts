@@ -9,11 +9,11 @@ import type { ConnectionOptions, Context } from './command.js';
 
 /** The member whose folder `--dir` names, or else the one on this machine. Undefined if DIR has a plan, or endpoints are given. */
 export async function findHostInstallation(
-  { dir, flag, environment }: Context,
+  { dir, hasDirOption, environment }: Context,
   given: ConnectionOptions = {},
 ): Promise<HostInstallation | undefined> {
   if (given.endpoints !== undefined || (await pathExists(join(dir, planFile)))) return undefined;
-  return readInstallation(flag === '' && !environment.QUORATE_DIR ? defaultHostFolder : dir);
+  return readInstallation(hasDirOption || environment.QUORATE_DIR ? dir : defaultHostFolder);
 }
 
 /** The options that connect to the member. @throws WizardError `files-refused` */

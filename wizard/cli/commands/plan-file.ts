@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { modeOf, pathExists, readTextIfPresent } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, standalonePlan } from '../../plan/plan.js';
 import { currentSshPool } from '../../runtime/ssh/ssh-pool.js';
@@ -52,6 +53,6 @@ async function missing({ dir }: Context): Promise<WizardError> {
   // Most often the command was run inside DIR.
   const hint = (await pathExists(join(around, planFile)))
     ? `add --dir ${quoteShellIfNeeded(around)}, which has a plan`
-    : 'quorate init creates one; --dir or QUORATE_DIR selects another folder; quorate pull fetches that of a shared cluster';
+    : `${command('init')} creates one; --dir or QUORATE_DIR selects another folder; ${command('pull')} fetches that of a shared cluster`;
   return new WizardError('plan-missing', `there is no plan at ${path}`, { hint });
 }

@@ -36,7 +36,7 @@ async function trustedFingerprints(
 }
 
 async function installAndReport(context: Context, copies: LatestDirCopies, identity: AgeIdentity): Promise<PullResult> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   await ensureFolder(dir);
   return withLock(dir, { command: 'pull', signal }, async () => {
     const result = await installDirCopy(context, copies, identity);
@@ -50,7 +50,7 @@ async function installAndReport(context: Context, copies: LatestDirCopies, ident
     if (keptRevocations.length > 0) {
       await updateBundles(plan, dir);
       terminal.warn(`kept ${pluralize(keptRevocations.length, 'revocation')} that only one of the copies had`);
-      terminal.hint(`to install and share the new revocation list: ${runtimeFor(plan).texts.deliver(dir, flag)}`);
+      terminal.hint(`to install and share the new revocation list: ${runtimeFor(plan).texts.deliver(dir)}`);
     }
     return result;
   });

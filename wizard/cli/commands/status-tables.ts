@@ -64,7 +64,7 @@ const clockHint = ([authority]: readonly CertificateReport[], now: Date): readon
 /** After DIR was moved, its client kits name files in the old folder. */
 async function movedHint(dir: string, members: readonly MemberReport[]): Promise<readonly string[]> {
   const moved = await Promise.all(members.map(({ name, pid }) => pid !== undefined && usesOldDirPath(dir, name)));
-  return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upCommandLine(dir)}`] : [];
+  return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upCommandLine()}`] : [];
 }
 
 const certificateRow = (report: CertificateReport): string[] => [

@@ -107,7 +107,7 @@ export async function statusCommand(context: Context, given: Options<'status'>):
     return statusWithoutPlan(context, given, installation);
   const plan = await readPlan(context);
   const [report, services, outdated] = await Promise.all([
-    collectClusterStatus(plan, dir, now(), context.signal, context.flag),
+    collectClusterStatus(plan, dir, now(), context.signal),
     observeServices(plan, context),
     plan.admins &&
       import('../../operations/sharing/share.js').then((sharing) => sharing.checkForNewerCopy(context, plan)),

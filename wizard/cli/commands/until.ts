@@ -1,4 +1,5 @@
 import { engineFor } from '../../engine/engines.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { hasTimer } from '../../operations/upkeep/timer.js';
 import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
@@ -15,7 +16,7 @@ export function parseUntilOption({ until }: Pick<Options<'user grant'>, 'until'>
   const finding = expiryRule(date);
   if (finding !== undefined) throw usageError(`--until: ${finding.what}`, `${finding.hint}, 8h, 30d`);
   if (parseExpiry(date) <= now.getTime())
-    throw usageError(`--until ${until} is in the past`, 'quorate user revoke ends a role now');
+    throw usageError(`--until ${until} is in the past`, `${command('user revoke')} ends a role now`);
   return date;
 }
 
@@ -23,7 +24,7 @@ export const formatGrantExpiry = (until: string): string =>
   `until ${formatTimestamp(new Date(parseExpiry(until)).toISOString())} UTC`;
 
 /** Neither engine has grants that expire, so something has to run at that time. */
-export async function explainGrantExpiry({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+export async function explainGrantExpiry({ terminal, dir }: Context, plan: Plan): Promise<void> {
   if (!engineFor(plan).closesRevokedConnections)
     terminal.say(
       'watches that are open at the end date continue until their connection closes, or the members restart',
@@ -36,6 +37,6 @@ export async function explainGrantExpiry({ terminal, dir, flag }: Context, plan:
     terminal.say('the upkeep timer revokes the role on its first run after the end date');
   else
     terminal.warn(
-      `only quorate upkeep or the portal revokes a role at its end date, and neither is set up: quorate upkeep --install${flag}`,
+      `only quorate upkeep or the portal revokes a role at its end date, and neither is set up: ${command('upkeep --install')}`,
     );
 }

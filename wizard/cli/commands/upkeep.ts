@@ -5,6 +5,7 @@ import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
+import { command, withoutCaller } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
@@ -51,7 +52,7 @@ import { runUpkeepGuarded } from './upkeep-guard.js';
 export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<ExitCode> {
   refuseMixtures(given);
   const installation = await findHostInstallation(context);
-  if (installation !== undefined) return upkeepOnHost(context, given, installation);
+  if (installation !== undefined) return withoutCaller(() => upkeepOnHost(context, given, installation));
   const plan = await readPlanOrStandalone(context);
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, given, plan);
@@ -123,11 +124,11 @@ function refuseMixtures(given: Options<'upkeep'>): void {
   if (given.identity !== undefined && (given.status || given.uninstall))
     throw usageError(`--identity and --${chosen[0]} exclude each other`);
   if (given.caPassphraseFile === undefined || given.install === true) return;
-  throw usageError('--ca-passphrase-file needs --install', 'quorate upkeep --ca-passphrase-fd 3 3< FILE');
+  throw usageError('--ca-passphrase-file needs --install', `${command('upkeep --ca-passphrase-fd 3')} 3< FILE`);
 }
 
 async function install(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<ExitCode> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const passphraseFile = resolveOptionalPath(given.caPassphraseFile);
   if (passphraseFile !== undefined) await checkPassphraseFile(passphraseFile, dir);
   const identityFile = resolveOptionalPath(given.identity);
@@ -140,7 +141,7 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
     const edit = owner === undefined ? 'crontab -e' : `crontab -u "$(id -un ${owner.uid})" -e`;
     terminal.say(`this machine does not run systemd; add this line with ${edit}:`);
     terminal.result(cronLine(options));
-    terminal.say(`after its first scheduled time, check that cron has run it: quorate upkeep --status${flag}`);
+    terminal.say(`after its first scheduled time, check that cron has run it: ${command('upkeep --status')}`);
   }
   for (const { what, hint } of (await runtimeFor(plan).driver.isDeployed(dir))
     ? await checkUnattendedLogin(plan, context)
@@ -154,10 +155,11 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
     );
   const authority = await authorityState(join(dir, pkiFolder));
   if (passphraseFile === undefined && authority.state === 'whole' && authority.keyIsEncrypted) {
-    const again = `quorate upkeep --install --ca-passphrase-file FILE${identityFile === undefined ? '' : ` --identity ${quoteShellIfNeeded(identityFile)}`}${flag}`;
+    const identity = identityFile === undefined ? [] : ['--identity', identityFile];
+    const again = command('upkeep --install --ca-passphrase-file FILE', ...identity);
     terminal.say(`the CA key has a passphrase: certificates are renewed only with a file that contains it: ${again}`);
     terminal.say(
-      'without that file, upkeep starts failing 30 days before a certificate expires; quorate cert renew prompts for the passphrase',
+      `without that file, upkeep starts failing 30 days before a certificate expires; ${command('cert renew')} prompts for the passphrase`,
     );
   }
   return exitCodes.done;
@@ -176,7 +178,7 @@ async function checkRootJob({ terminal, dir }: Context, passphraseFile: string |
 
 /** Reports the timer as installed once systemd has run it. @throws WizardError `unverified` */
 async function verifyTimer(context: Context, plan: Plan): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const timer = timerUnitName(plan);
   terminal.progress(`waiting for the first run of ${timer}`);
   const run = await runTimerNow(plan, context);
@@ -186,7 +188,7 @@ async function verifyTimer(context: Context, plan: Plan): Promise<void> {
   }
   if (run.kind === 'running') {
     terminal.warn(`the first run of ${timer} has not finished`);
-    terminal.hint(`check its result later: quorate upkeep --status${flag}`);
+    terminal.hint(`check its result later: ${command('upkeep --status')}`);
   } else {
     terminal.finding(
       `installed ${timer}; next run ${formatIsoSeconds((await nextTimerRun(plan, dir)) ?? context.now())}`,
@@ -216,7 +218,7 @@ async function checkIdentityFile(path: string, { admins = [] }: Plan): Promise<v
   const recipients = await recipientsOf(await readIdentity(path));
   if (admins.some(({ key }) => recipients.includes(key))) return;
   throw new WizardError('files-refused', `${path} is not the key of an administrator in the plan`, {
-    hint: 'add its public key to admins in the plan, and run quorate apply',
+    hint: `add its public key to admins in the plan, and run ${command('apply')}`,
   });
 }
 
@@ -236,11 +238,7 @@ async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<ExitCo
   return exitCodes.done;
 }
 
-async function showStatus(
-  { terminal, dir, now, flag }: Context,
-  given: Options<'upkeep'>,
-  plan: Plan,
-): Promise<ExitCode> {
+async function showStatus({ terminal, dir, now }: Context, given: Options<'upkeep'>, plan: Plan): Promise<ExitCode> {
   const results = await readUpkeepResults(dir);
   const rows = Object.entries(results).map(([name, result]) => [name, result.ranAt, resultText(result)]);
   if (given.json !== true && rows.length === 0) terminal.result('quorate upkeep has not run yet');
@@ -249,12 +247,12 @@ async function showStatus(
   const nextText = next === undefined ? undefined : formatIsoSeconds(next);
   const isInstalled = hasSystemd() && (await hasTimer(plan, dir));
   if (given.json === true) terminal.json({ tasks: results, next: nextText ?? null });
-  else if (!isInstalled) terminal.say('no timer is installed: quorate upkeep --install');
+  else if (!isInstalled) terminal.say(`no timer is installed: ${command('upkeep --install')}`);
   else if (nextText !== undefined) terminal.say(`next run ${nextText}`);
   const problem = isInstalled ? await findTimerProblem(plan, dir) : undefined;
   if (problem !== undefined) {
     terminal.warn(problem.what);
-    terminal.hint(problem.hint ?? `quorate upkeep --install${flag}`);
+    terminal.hint(problem.hint ?? command('upkeep --install'));
   }
   return (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results);
 }

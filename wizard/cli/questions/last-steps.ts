@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { membersFolder } from '../../workspace/layout.js';
@@ -23,23 +24,22 @@ export const canDeployOverSsh = ({ cluster }: Plan): boolean =>
 export function installInstructions(
   plan: Plan,
   dir: string,
-  flag: string,
   deployOptions: readonly string[] = [],
 ): { readonly intro: string; readonly lines: readonly string[] } {
   const { run, engine, image } = plan.cluster;
-  const install = runtimeFor(plan).texts.deliver(dir, flag) ?? `quorate status${flag}`;
-  if (run === 'local') return { intro: 'next, to start it:', lines: [`quorate up --detach${flag}`] };
+  const install = runtimeFor(plan).texts.deliver(dir) ?? command('status');
+  if (run === 'local') return { intro: 'next, to start it:', lines: [command('up --detach')] };
   if (run === 'external') return { intro: 'next:', lines: [install] };
   if (run !== 'statefulset') {
     const intro = `each host's certificates and ${run === 'systemd' ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nnext, to install them:`;
     const forKubernetes =
-      run === 'static-pod' ? [`quorate kubeadm${flag} >kubeadm.yaml    # if it is for Kubernetes`] : [];
+      run === 'static-pod' ? [`${command('kubeadm')} >kubeadm.yaml    # if it is for Kubernetes`] : [];
     return { intro, lines: [...forKubernetes, [install, ...deployOptions.map(quoteShellIfNeeded)].join(' ')] };
   }
   if (engine === 'etcd')
     return {
       intro: 'next, to start it and enable auth:',
-      lines: [install, `quorate bootstrap${flag}    # once the pods are ready`],
+      lines: [install, `${command('bootstrap')}    # once the pods are ready`],
     };
   const push = `skopeo copy docker-archive:quorate.image.tar docker://${image ?? 'REGISTRY/quorate'}`;
   return {

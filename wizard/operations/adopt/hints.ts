@@ -1,5 +1,6 @@
 // What to do next with an adopted cluster. Pure.
 
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { quoteIfNeeded } from '../../text/shown.js';
 import type { KnownClient } from '../../workspace/adoption.js';
@@ -7,14 +8,14 @@ import type { KnownClient } from '../../workspace/adoption.js';
 const maxNames = 10;
 
 /** Unlike `etcdctl auth enable`, `bootstrap` checks these clients first. */
-export function enableAuthHint(clients: readonly KnownClient[], flag: string): string {
+export function enableAuthHint(clients: readonly KnownClient[]): string {
   const names = clients.slice(0, maxNames).map(({ name }) => quoteIfNeeded(name));
   const found = names.length === 0 ? '' : ` (found: ${names.join(', ')}${clients.length > maxNames ? ', …' : ''})`;
-  return `add a user for each client${found}, with the role root for a Kubernetes API server; then quorate bootstrap${flag}, which first lists the clients that would be locked out`;
+  return `add a user for each client${found}, with the role root for a Kubernetes API server; then ${command('bootstrap')}, which first lists the clients that would be locked out`;
 }
 
 /** @param plan undefined if the cluster has not been adopted yet */
-export const expiredCertificatesHint = (plan: Plan | undefined, flag: string): string =>
+export const expiredCertificatesHint = (plan: Plan | undefined): string =>
   plan?.cluster.kubeadm === undefined
     ? 'first renew the certificates with the tool that issued them (kubeadm: kubeadm certs renew all)'
-    : `quorate cert renew --yes${flag} renews them, also after they have expired`;
+    : `${command('cert renew --yes')} renews them, also after they have expired`;

@@ -5,7 +5,6 @@ import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { readSnapshotRange } from '#cluster/snapshots';
 import { ensureFolder, privateMode } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
@@ -49,14 +48,16 @@ export async function readBackup(
       'files-refused',
       `${path} has no checksum at its end: it is truncated, or a db file from a data folder`,
       {
-        hint: `name another backup; for a db file: quorate snapshot restore ${quoteShellIfNeeded(path)} --skip-hash-check`,
+        hint: [
+          { text: 'name another backup; for a db file', command: ['snapshot', 'restore', path, '--skip-hash-check'] },
+        ],
       },
     );
   const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(plainName(path)) && snapshotTime(name, plainName(path)) === undefined;
   const hasOwnKeys = [...values.keys()].some((key) => key.startsWith(clusterUpkeepPrefix(name)));
   if (hasOtherName || (values.size > 0 && !hasOwnKeys))
     throw new WizardError('files-refused', `${path} is a backup of a cluster other than ${name}`, {
-      hint: 'to use it anyway: quorate snapshot restore FILE',
+      hint: [{ text: 'to use it anyway', command: ['snapshot', 'restore', 'FILE'] }],
     });
   return { snapshot, revision, stamp: parseBackupStamp(values.get(backupStampKey(name))) };
 }

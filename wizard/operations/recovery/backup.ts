@@ -5,8 +5,8 @@ import { basename, join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { snapshotStatus } from '#cluster/snapshots';
 import { isFolder, listFolder, pathExists } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { AgeIdentity } from '../../packaging/age.js';
 import { snapshotTime } from '../../store/snapshot-save.js';
 import { pluralize } from '../../text/shown.js';
@@ -38,11 +38,11 @@ export const removeDecryptedBackup = (dir: string): Promise<void> => rm(decrypte
 
 const describe = ({ path, revision }: BackupFacts): string => `${basename(path)} (revision ${revision})`;
 
-const recoverCommand = ({ path }: BackupFile): string => `quorate recover --backup ${quoteShellIfNeeded(path)}`;
+const recoverCommand = ({ path }: BackupFile): string => command('recover --backup', path);
 
 const noBackup = ({ plan }: Workspace, place: string): WizardError =>
   new WizardError('files-refused', `there is no backup of ${plan.cluster.name} at ${place}`, {
-    hint: 'name a backup, or a folder with backups: quorate recover --backup PATH',
+    hint: [{ text: 'name a backup, or a folder with backups', command: ['recover', '--backup', 'PATH'] }],
   });
 
 function rejectBackup({ dir, signal }: Workspace, path: string, error: unknown, hint: string): never {

@@ -1,6 +1,7 @@
 // observe -> plan -> confirm -> execute, until the cluster is healthy.
 
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { summarizeProblem } from '../../rollout/recovery/describe.js';
 import { possibleLoss } from '../../rollout/recovery/loss.js';
 import {
@@ -52,7 +53,7 @@ async function decide(
   choices: RecoveryChoices,
   findBackup: () => Promise<Backup>,
 ): Promise<PlannedRecovery | undefined> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, runtime } = workspace;
   const observer = new ClusterObserver(workspace);
   let observed = await observer.observe();
   for (;;) {
@@ -65,7 +66,7 @@ async function decide(
         observed = { ...observed, backup: await findBackup() };
         break;
       case 'refusal':
-        throw refusalError(decision, observed, runtime.texts.restartMember(dir), choices.restores);
+        throw refusalError(decision, observed, runtime.texts.restartMember(), choices.restores);
       case 'healthy':
         return undefined;
       case 'recovery':
@@ -146,12 +147,12 @@ export async function recoverCluster(
 const interruptedError = (cause: unknown): WizardError =>
   new WizardError('cancelled', 'interrupted: some of the steps were taken', {
     cause,
-    hint: 'run the same command again, or quorate recover with other options',
+    hint: `run the same command again, or ${command('recover')} with other options`,
   });
 
 function unrepairedError(recovery: PlannedRecovery): WizardError {
   const hint =
-    recovery.problem === 'returned' ? 'stop the members on those hosts, or power them off' : 'quorate doctor';
+    recovery.problem === 'returned' ? 'stop the members on those hosts, or power them off' : command('doctor');
   return new WizardError('unhealthy', `the repair did not help: ${summarizeProblem(recovery, recovery.observed)}`, {
     hint,
   });

@@ -4,6 +4,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { readSigningCa } from '../../certificates/ca.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges, restartMembers } from '../../rollout/deliver.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -25,7 +26,10 @@ export async function waitForReload(
   if (stopped.length === plan.members.length) return;
   if (stopped.length > 0) {
     const what = `${stopped.join(', ')} is stopped: either all members must be running, or none`;
-    throw new WizardError('rotation', what, { stopped, hint: 'quorate up --detach, then run the same command again' });
+    throw new WizardError('rotation', what, {
+      stopped,
+      hint: `${command('up --detach')}, then run the same command again`,
+    });
   }
   // If the files are copied manually, there is nothing to wait for.
   const isDelivered = (await deliverChanges(workspace, ['certificates'])) !== undefined;
@@ -64,6 +68,6 @@ export async function requirePeerDomainRolledOut(workspace: Workspace): Promise<
   const what = 'the new CA needs all members to run with pki.peerDomain';
   if (rollout === undefined) return say(`warning: ${what}`);
   if (!rollout.deferred.some(({ step }) => step.scope === 'settings')) return;
-  const hint = `${runtime.texts.start} --dir ${quoteShellIfNeeded(dir)}, then run the same command again`;
+  const hint = `${runtime.texts.start}, then run the same command again`;
   throw new WizardError('rotation', `${what}, but some have pending settings`, { hint });
 }

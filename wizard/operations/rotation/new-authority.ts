@@ -22,6 +22,7 @@ import {
 } from '../../certificates/ca.js';
 import { earlyExpiryWarnings, leavingRootWarnings, requireSuccessor } from '../../certificates/ca-checks.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { nextPkiFolder, requestedPkiFolder } from '../../workspace/layout.js';
@@ -74,7 +75,7 @@ async function prepareSupplied(
     const isPlain = stored.state === 'whole' && !stored.keyIsEncrypted;
     return [
       ...describeCa(chain),
-      ...(isPlain ? ['note: its key is not encrypted in DIR; quorate cert passphrase encrypts it'] : []),
+      ...(isPlain ? [`note: its key is not encrypted in DIR; ${command('cert passphrase')} encrypts it`] : []),
     ];
   };
 }
@@ -129,8 +130,7 @@ async function createNextAuthority(
 }
 
 function offlineRoot(): WizardError {
-  const hint =
-    'create a new one with quorate cert ca-request, have it signed, and install it with quorate cert ca-install';
+  const hint = `create a new one with ${command('cert ca-request')}, have it signed, and install it with ${command('cert ca-install')}`;
   return new WizardError('rotation', "the CA is signed by an offline root CA, so it can't be replaced automatically", {
     hint,
   });

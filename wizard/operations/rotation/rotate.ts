@@ -6,6 +6,7 @@ import { requirePeerDomainKept } from '../../artifacts/peer-domain.js';
 import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/renew/held.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { resumeRestart } from '../../rollout/deliver.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import {
@@ -66,7 +67,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   await resumeRestart(options);
   const found = await readRotationStage(dir);
   if (found === 'none' && finish && supplied === undefined && !(await rotationReplacesKeys(dir))) {
-    say('the CA is not being replaced; quorate cert rotate-ca starts that');
+    say(`the CA is not being replaced; ${command('cert rotate-ca')} starts that`);
     return true;
   }
   const isNewLeak = options.newKeys && !(await rotationReplacesKeys(dir));
@@ -105,7 +106,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
 /** @param folder of the new CA of the rotation in progress */
 async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): Promise<void> {
   if (supplied === undefined || (await hasCa(dir, folder, supplied))) return;
-  const hint = "it can't be cancelled, so complete it first: quorate cert rotate-ca --finish";
+  const hint = [{ text: "it can't be cancelled, so complete it first", command: ['cert', 'rotate-ca', '--finish'] }];
   throw new WizardError('rotation', 'a rotation to another CA is in progress; nothing was changed', { hint });
 }
 
@@ -144,7 +145,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
     await writeCaMarker(dir, await serverCaFolder(dir), 'signs-servers');
   } else if (!options.runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
-    throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
+    throw new WizardError('rotation', what, { hint: `${command('down')}, then run the same command again` });
   } else say(`the old CA ${why}: replacing it in one step`);
   await options.syncPortal();
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
@@ -193,7 +194,7 @@ async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<
   const held = await readCertificates(selectCertificatesByName(await listCertificates(plan, dir), names), dir, now());
   const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
   if (revoked.length === 0) return;
-  const hint = `quorate cert renew ${revoked.join(' ')} --new-key, then run the same command again`;
+  const hint = `${command('cert renew', ...revoked, '--new-key')}, then run the same command again`;
   throw new WizardError('rotation', `these certificates of members are revoked: ${revoked.join(', ')}`, { hint });
 }
 

@@ -8,6 +8,7 @@ import { ensureFolder, listFolder, pathExists, replaceFile, setMode } from '#pki
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
 import { unpackStream } from '../../packaging/tar.js';
 import type { Plan } from '../../plan/plan.js';
@@ -58,7 +59,9 @@ async function absorb(session: Session, kept: Version, others: readonly Version[
       `warning: passed over ${name}: it has diverged from ${kept.name}. Its certificate revocations are kept; repeat its other changes`,
     );
     for (const user of await mergeRemovedUsers(folder, kept.folder))
-      session.say(`warning: it had removed the user ${user}, who is still in the plan: quorate user remove ${user}`);
+      session.say(
+        `warning: it had removed the user ${user}, who is still in the plan: ${command('user remove', user)}`,
+      );
   }
   const ancestors = ancestorsAfter([kept, ...others].map(({ lineage }) => lineage)).filter(
     (id) => id !== kept.lineage.id,

@@ -7,6 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { currentUsername, ensureFolder, privateMode, replaceFile } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
+import { command } from '../../errors/hints.js';
 import { encryptStream } from '../../packaging/age.js';
 import { streamCompressedTar } from '../../packaging/tar.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
@@ -79,7 +80,7 @@ const describeOutdated = (dir: string, { by, at }: DirCopyHeader): string =>
 async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
   const newer = await findNewerCopy(dir, (await ownHeaders(dir, hosts)).values());
   if (newer === undefined) return;
-  throw new WizardError('stale-dir', `${describeOutdated(dir, newer)}; nothing was changed`, { hint: pullHint(dir) });
+  throw new WizardError('stale-dir', `${describeOutdated(dir, newer)}; nothing was changed`, { hint: pullHint() });
 }
 
 /** For commands that only report. Asks the hosts that can be reached without a prompt. */
@@ -89,7 +90,7 @@ export async function checkForNewerCopy(session: Session, plan: Plan): Promise<F
   const newer = await findNewerCopy(dir, headers?.values() ?? []);
   if (newer?.cluster !== plan.cluster.name) return undefined;
   const hasSameKey = fingerprintOf(newer) === (await signingKeyFingerprint(dir));
-  return { what: describeOutdated(dir, newer), hint: hasSameKey ? pullHint(dir) : newFingerprintHint(dir) };
+  return { what: describeOutdated(dir, newer), hint: hasSameKey ? pullHint() : newFingerprintHint() };
 }
 
 /** Stores a new copy if DIR has changed, and otherwise the last one on hosts that lack it. */
@@ -143,7 +144,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
 export async function withSharedDir<Result>(
   session: Session,
   plan: Plan,
-  { command, isDeployment, isReadOnly, readPlan }: SharingOptions,
+  { command: commandName, isDeployment, isReadOnly, readPlan }: SharingOptions,
   run: () => Promise<Result>,
 ): Promise<Result> {
   const { dir, signal, say } = session;
@@ -169,13 +170,13 @@ export async function withSharedDir<Result>(
         `the change was made, but the copy of DIR was not stored: ${cause.message}`,
         {
           cause,
-          hint: 'correct that, then run quorate upkeep, which stores it',
+          hint: `correct that, then run ${command('upkeep')}, which stores it`,
         },
       );
     });
     return result;
   };
-  return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${command})`, change);
+  return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${commandName})`, change);
 }
 
 /** For a DIR that continues after the newest copy was lost: its next copy replaces those on the hosts. */

@@ -17,7 +17,7 @@ import { hasCluster } from '../../plan/plan.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { serverCaFolder } from '../../workspace/rotation-stage.js';
-import { inventoryContextOf, reportExpiry } from './expiry.js';
+import { reportExpiry } from './expiry.js';
 import { renewPortalCa } from './portal.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
@@ -56,12 +56,12 @@ function reportMissing(job: UpkeepJob, held: readonly ManagedCertificate[]): voi
     .filter((name) => !name.startsWith(issuedFolder('')));
   if (missing.length === 0) return;
   const what = `can't renew ${missing.join(', ')}: certificate or key is missing, or they don't match`;
-  job.failed(new WizardError('plan-differs', what, { missing, hint: `quorate apply${inventoryContextOf(job).flag}` }));
+  job.failed(new WizardError('plan-differs', what, { missing, hint: [{ command: ['apply'] }] }));
 }
 
 /** Failed renewals were reported above, and the other kinds belong to later tasks. */
 async function reportRemaining(job: UpkeepJob): Promise<void> {
-  const inventory = await collectInventory(job.plan, inventoryContextOf(job), { only: 'dir' });
+  const inventory = await collectInventory(job.plan, job.context, { only: 'dir' });
   reportExpiry(
     job,
     inventory.filter(({ kind }) => ['ca', 'supplied', 'copy', 'single'].includes(kind)),

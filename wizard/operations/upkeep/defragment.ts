@@ -10,7 +10,7 @@ import type { UpkeepTask } from './task.js';
 /** Clearing an alarm deletes history or data, so that is left to the administrator. @throws WizardError `unhealthy` */
 export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Promise<void> {
   const [kind] = alarmKinds(await respondingMembers(client, signal));
-  if (kind !== undefined) throw new WizardError('unhealthy', alarmTexts[kind], { hint: 'quorate recover' });
+  if (kind !== undefined) throw new WizardError('unhealthy', alarmTexts[kind], { hint: [{ command: ['recover'] }] });
 }
 
 /** Defragments members that have much unused space. */

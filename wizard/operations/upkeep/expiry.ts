@@ -1,21 +1,13 @@
 // Reports the certificates that are still due after upkeep has renewed what it can.
 
-import { quoteShellIfNeeded } from '#templates';
 import {
   describeEntry,
   formatWarnings,
-  type InventoryContext,
   type InventoryEntry,
   needsRenewal,
 } from '../../certificates/inventory/entry.js';
 import { WizardError } from '../../errors/errors.js';
 import type { UpkeepJob } from './task.js';
-
-/** Hints always name DIR, because they are read in a log. */
-export const inventoryContextOf = ({ context }: UpkeepJob): InventoryContext => ({
-  ...context,
-  flag: ` --dir ${quoteShellIfNeeded(context.dir)}`,
-});
 
 function failsUpkeep(entry: InventoryEntry): boolean {
   if (!needsRenewal(entry) || entry.advisory === true) return false;
@@ -31,5 +23,5 @@ export function reportExpiry(job: UpkeepJob, entries: readonly InventoryEntry[])
   const others = entries.filter(
     (entry) => !failsUpkeep(entry) && (needsRenewal(entry) || entry.standing === 'unknown'),
   );
-  for (const line of formatWarnings(others, inventoryContextOf(job).flag)) job.warn(line);
+  for (const line of formatWarnings(others)) job.warn(line);
 }

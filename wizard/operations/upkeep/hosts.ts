@@ -10,7 +10,7 @@ import { withLock } from '../../workspace/lock.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { deliverToControlPlane } from '../control-plane.js';
 import { renewKubeadmCertificates } from '../kubeadm-certificates.js';
-import { inventoryContextOf, reportExpiry } from './expiry.js';
+import { reportExpiry } from './expiry.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
 /** Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use theirs. */
@@ -58,7 +58,7 @@ async function updateControlPlane({ did, failed }: UpkeepJob, workspace: Workspa
 /** Renews kubeadm's certificates, and reports what else is due outside DIR. */
 async function checkCertificatesInUse(job: UpkeepJob, workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, signal } = workspace;
-  const inventory = await collectInventory(plan, inventoryContextOf(job), { only: 'live', mayAsk: true });
+  const inventory = await collectInventory(plan, job.context, { only: 'live', mayAsk: true });
   const inUse = inventory.filter(({ kind }) => ['served', 'kubeadm', 'control-plane', 'device'].includes(kind));
   const renewable =
     runtime.layout.kubeadmPki === undefined

@@ -6,7 +6,6 @@ import {
   monitoringFileHeader,
   monitoringFiles,
   prometheusConfiguration,
-  quoteShellIfNeeded,
   renderDashboard,
 } from '#templates';
 import type { ExportedFile } from '../../certificates/export/formats.js';
@@ -16,6 +15,7 @@ import { type ManagedCertificate, readManagedCertificates } from '../../certific
 import { renewManagedCertificates } from '../../certificates/renew/renew.js';
 import { parseIssueArguments } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors/errors.js';
+import { command, renderCommand, withDir } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
@@ -67,7 +67,7 @@ async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
   const names = await listFolder(folder);
   const others = Object.values(monitoringFiles).filter((name) => names.includes(name));
   if (others.length === 0) return;
-  const hint = `choose a folder of its own: quorate monitoring ${quoteShellIfNeeded(join(folder, cluster.name))}`;
+  const hint = `choose a folder of its own: ${command('monitoring', join(folder, cluster.name))}`;
   const what = `${folder} has other files with the names ${others.join(', ')}`;
   throw new WizardError('files-refused', what, { folder, others, hint });
 }
@@ -110,7 +110,7 @@ function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluste
     members: members.map((member) => ({ name: member.name, target: clientUrl(member).replace('https://', '') })),
     nodes: [...new Set(machines)].map((host) => `${urlHost(host)}:${nodePort}`),
     dir,
-    start: texts.restartMember(dir),
+    start: withDir(dir, () => texts.restartMember()),
     backupEveryHours: backupSettings(plan).everyHours,
     ...(hasHostUpkeep(plan) && { hostUpkeepUnit: `${commonLayout(plan).prefix}-upkeep` }),
     accessEnds,
@@ -118,7 +118,7 @@ function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluste
       portal: {
         url: portalUrl(portal),
         usesClusterCa: (portal.certificate ?? portal.url) === undefined,
-        start: `quorate ${startPortalWords(portal).join(' ')} --dir ${quoteShellIfNeeded(dir)}`,
+        start: withDir(dir, () => renderCommand(startPortalWords(portal))),
       },
     }),
   };

@@ -5,6 +5,7 @@ import { authorityState, readCertificate } from '#pki';
 import { portalArtifacts } from '../../artifacts/portal.js';
 import { readManagedCertificates } from '../../certificates/renew/held.js';
 import type { Finding } from '../../errors/finding.js';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
@@ -81,10 +82,15 @@ export async function scheduleRenewal(plan: Plan, place: Place): Promise<readonl
   if (run.kind === 'not run') return [notRunFinding(plan, run.reason)];
   if (run.kind === 'running')
     return [
-      { what: `the first run of ${timerUnitName(plan)} has not finished`, hint: 'check quorate upkeep --status later' },
+      {
+        what: `the first run of ${timerUnitName(plan)} has not finished`,
+        hint: `check ${command('upkeep --status')} later`,
+      },
     ];
   if (run.errors.length === 0) return [];
-  return [{ what: `the first run of ${timerUnitName(plan)} failed`, hint: 'fix what quorate upkeep --status reports' }];
+  return [
+    { what: `the first run of ${timerUnitName(plan)} failed`, hint: `fix what ${command('upkeep --status')} reports` },
+  ];
 }
 
 const lacksPassphrase = async (plan: Plan, dir: string): Promise<boolean> =>

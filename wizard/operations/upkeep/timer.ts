@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { ensureFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded, upkeepUnits } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { commandOn } from '../../errors/hints.js';
 import { executableLinkPath } from '../../packaging/archive.js';
 import { packageRoot } from '../../packaging/contents.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
@@ -100,7 +101,7 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   const paths = unitPaths(options.plan);
   const other = await dirOfTimer(options.plan);
   if (other !== undefined && other !== options.dir) {
-    const hint = `remove it first: quorate upkeep --uninstall --dir ${quoteShellIfNeeded(other)}`;
+    const hint = `remove it first: ${commandOn(other, 'upkeep --uninstall')}`;
     throw new WizardError('files-refused', `${timerUnitName(options.plan)} is for the cluster in ${other}`, { hint });
   }
   const units = await unitsOf(options);

@@ -1,3 +1,4 @@
+import { withDir } from '../../errors/hints.js';
 import { hasCluster, type Plan } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
 import {
@@ -66,10 +67,13 @@ export async function runUpkeep(
         listener.failed(name, error);
       },
     };
-    await tasks[name](job).catch((error: unknown) => {
-      signal.throwIfAborted();
-      job.failed(error);
-    });
+    // The results are saved, and the output is read in a log.
+    await withDir(dir, () =>
+      tasks[name](job).catch((error: unknown) => {
+        signal.throwIfAborted();
+        job.failed(error);
+      }),
+    );
     const result = resultOf(formatIsoSeconds(now()), did, errors, before);
     const manualOnly = isManual && (before === undefined || before.manualOnly === true);
     results = {

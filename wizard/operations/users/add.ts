@@ -3,6 +3,7 @@ import type { LedgerEntry } from '#pki';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireIssuable } from '../../certificates/plan-edits.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
@@ -126,13 +127,13 @@ export function addUserToPlanText(text: string, plan: Plan, user: User): string 
   const known = plan.access.users.find(({ name }) => name === user.name);
   if (known !== undefined) {
     if (user.password && !known.password) {
-      const hint = 'add "password: true" to the entry in the plan, then run quorate apply';
+      const hint = `add "password: true" to the entry in the plan, then run ${command('apply')}`;
       throw invalidAnswerError(`the plan already has the user ${user.name}, without a password`, hint);
     }
     if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n'))
       return user.until === undefined ? text : withGrants(text, { ...known, until: user.until });
     const has = `the plan already has the user ${user.name}, with the roles ${known.roles.join(', ') || 'none'}`;
-    throw invalidAnswerError(has, 'quorate user grant and quorate user revoke change them');
+    throw invalidAnswerError(has, `${command('user grant')} and ${command('user revoke')} change them`);
   }
   return withUser(text, user);
 }
@@ -155,12 +156,12 @@ export type UserSyncResult =
   | { readonly reached: false; readonly reason: string };
 
 /** The next step for a user who is not in the store yet. */
-export const notInStoreHint = (name: string, plan: Plan, flag: string, reason: string): string =>
-  `${name} is not in the store yet: ${runtimeFor(plan).texts.addToStore(flag, reason)}`;
+export const notInStoreHint = (name: string, plan: Plan, reason: string): string =>
+  `${name} is not in the store yet: ${runtimeFor(plan).texts.addToStore(reason)}`;
 
 /** The warning for a user whose roles have no effect. */
-export const authDisabledWarning = (name: string, flag: string): string =>
-  `auth is disabled, so ${name} has all permissions and can read, change and delete every key, whatever the roles say; to enable auth: quorate bootstrap${flag}`;
+export const authDisabledWarning = (name: string): string =>
+  `auth is disabled, so ${name} has all permissions and can read, change and delete every key, whatever the roles say; to enable auth: ${command('bootstrap')}`;
 
 /** Creates the user with their roles in the store, if the cluster runs. @throws ClusterError if a running cluster rejects it */
 export async function syncUserToStore(

@@ -19,7 +19,7 @@ import {
   subjectValues,
   writeNewFile,
 } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteIfNeeded, quoteValue } from '../../text/shown.js';
@@ -134,7 +134,7 @@ async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: s
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state === 'broken' || authority.state === 'waiting') throw authority.error;
   if (authority.state === 'absent') {
-    const hint = `quorate apply --dir ${quoteShellIfNeeded(dir)} creates one`;
+    const hint = `${command('apply')} creates one`;
     throw new PkiError('authority-absent', `there is no CA in ${join(dir, pkiFolder)}`, { dir, hint });
   }
   const request = { profile: 'client', commonName: name, names: [], days: plan.pki.certDays, csr, now } as const;
@@ -171,6 +171,6 @@ export async function verifyKeyPossession(dir: string, name: string, requestFile
   if (keyFingerprint(csr.publicKey) === keyFingerprint(publicKey)) return;
   throw invalidAnswerError(
     `${csr.where} has the key ${shortFingerprint(csr.publicKey)}, but the certificate of ${name} has the key ${shortFingerprint(publicKey)}`,
-    `to accept a new key, move ${join(dir, kitFiles(name).csr)} away, run quorate user approve, and revoke the old certificate`,
+    `to accept a new key, move ${join(dir, kitFiles(name).csr)} away, run ${command('user approve')}, and revoke the old certificate`,
   );
 }

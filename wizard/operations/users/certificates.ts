@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, readCertificates, resolveProfile, stateOf } from '#pki';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
 import { withDirLedger } from '../../workspace/authority.js';
@@ -47,8 +48,8 @@ export function describeCertificatesOutsideKit(name: string, others: readonly Le
   if (others.length === 0) return [];
   const shown = others.slice(0, shownMax);
   return [
-    `older certificates of ${name} are still valid; quorate cert revoke SERIAL revokes one:`,
+    `older certificates of ${name} are still valid; ${command('cert revoke SERIAL')} revokes one:`,
     ...shown.map(({ serial, profile, notAfter }) => `  ${serial} ${profile}, expires ${notAfter}`),
-    ...(others.length > shownMax ? [`  and more: quorate cert list --subject ${name}`] : []),
+    ...(others.length > shownMax ? [`  and more: ${command('cert list --subject', name)}`] : []),
   ];
 }

@@ -1,6 +1,5 @@
 // A user name has one owner: the plan, single sign-on or an approved request. Two owners would share one user's roles.
 
-import { quoteShellIfNeeded } from '#templates';
 import { activeGrants } from '../../access/history/grants.js';
 import { approvedUsers } from '../../access/history/log.js';
 import { isFromAccessRequest } from '../../access/records/people.js';
@@ -8,6 +7,7 @@ import { predatesRemoval } from '../../access/records/revocations.js';
 import { recordedRoster } from '../../access/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 
 type Owner = 'sign-in' | 'request';
@@ -32,13 +32,12 @@ export function ownersOutsidePlan(plan: Plan, view: PortalView): ReadonlyMap<str
 }
 
 export function nameOwnedError(name: string, owner: Owner): WizardError {
-  const typed = quoteShellIfNeeded(name);
   const [user, remedy] =
     owner === 'sign-in'
       ? ['a user of single sign-on', `For another device, ${name} signs in at the portal again`]
       : [
           'a user whose access request was approved',
-          `For another device: quorate invite ${typed}; for another role: quorate user grant ${typed} ROLE`,
+          `For another device: ${command('invite', name)}; for another role: ${command('user grant', name, 'ROLE')}`,
         ];
   return new WizardError('answer-refused', `the name ${name} belongs to ${user}; nothing was changed`, {
     hint: `for another person, choose another name. ${remedy}`,
@@ -65,7 +64,7 @@ export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Prom
     'plan-refused',
     `the plan has new users whose names belong to users of the portal: ${names}; nothing was changed`,
     {
-      hint: 'use the current plan, or delete or rename these entries; to move a user into the plan, first run quorate user remove NAME without the entry',
+      hint: `use the current plan, or delete or rename these entries; to move a user into the plan, first run ${command('user remove NAME')} without the entry`,
     },
   );
 }

@@ -7,6 +7,7 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
 import { approvedUsers } from '../../access/history/log.js';
 import { synchronizeHistory } from '../../access/records/synchronize.js';
+import { command } from '../../errors/hints.js';
 import { withGrants } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { parseExpiry } from '../../plan/until.js';
@@ -56,7 +57,7 @@ async function recordRequested({ dir, now }: PlanEditOptions, plan: Plan, change
     const names = [...usersOf(plan).map(({ name }) => name), ...approvedUsers(history).keys()];
     throw invalidAnswerError(
       `there is no user ${quoteValue(user)}`,
-      didYouMean(user, names) ?? 'quorate user list shows all users',
+      didYouMean(user, names) ?? `${command('user list')} shows all users`,
     );
   }
   const until = change.until && new Date(parseExpiry(change.until)).toISOString();

@@ -8,6 +8,7 @@ import { ClusterError } from '#cluster';
 import { PkiError } from '#pki';
 import { exchangeToken, maxExchangeBytes } from '../../access/records/exchange.js';
 import { WizardError } from '../../errors/errors.js';
+import { withoutCaller } from '../../errors/hints.js';
 import { readAtMost } from '../../text/input.js';
 import { basePathOf } from '../contact.js';
 import { contentSecurityPolicy, errorPage } from './pages.js';
@@ -112,7 +113,7 @@ export class RequestHandler {
   }
 
   async handle(message: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { status = 200, type, body, headers } = await this.#respond(message);
+    const { status = 200, type, body, headers } = await withoutCaller(() => this.#respond(message));
     response.writeHead(status, {
       'content-type': type,
       'content-security-policy': contentSecurityPolicy,

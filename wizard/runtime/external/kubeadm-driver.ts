@@ -6,6 +6,7 @@ import { hostScript } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -110,7 +111,7 @@ export class KubeadmDriver implements RolloutDriver {
   }
 
   explain = async (): Promise<string> =>
-    'on the host, crictl logs shows why etcd fails; then run quorate deploy --restore again';
+    `on the host, crictl logs shows why etcd fails; then run ${command('deploy --restore')} again`;
   isNewCluster = async (): Promise<boolean> => false;
   rollBack = async (): Promise<void> => assert.fail('a restore switches no release');
   async begin(): Promise<void> {}

@@ -4,6 +4,7 @@ import { posix } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { isIpAddress } from '../../plan/address.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import { escapeInvisible } from '../../text/shown.js';
@@ -79,7 +80,7 @@ export function inspectKubeadmManifest(manifest: string, plan: Plan, member: Mem
   if (name !== member.name)
     throw unfit(
       `is for the member ${name}`,
-      "check the member's host and ssh in the plan, or update it with quorate adopt",
+      `check the member's host and ssh in the plan, or update it with ${command('adopt')}`,
     );
   // Restored members find each other at the plan's addresses. A host name may be an alias.
   const peers = setting('initial-advertise-peer-urls')?.split(',');

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { authorityFiles } from '#pki';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
@@ -12,11 +13,11 @@ const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
   start: `use ${otherTool}`,
   afterMove: undefined,
   startRestored: isKubeadm
-    ? 'quorate deploy --restore'
-    : 'stop all members, replace member/ in each data folder with the restored folder listed above, start them, and run quorate access apply',
+    ? command('deploy --restore')
+    : `stop all members, replace member/ in each data folder with the restored folder listed above, start them, and run ${command('access apply')}`,
   restartMember: () => `check it with ${otherTool}`,
   reloadHint: `check them with ${otherTool}`,
-  addToStore: (flag, reason) => `start the cluster, then run quorate access apply${flag} (${reason})`,
+  addToStore: (reason) => `start the cluster, then run ${command('access apply')} (${reason})`,
   deliver: () => undefined,
   whenUploaded: '',
   reachability: [],
@@ -47,7 +48,7 @@ export function externalRuntime(plan: Plan): Runtime {
       requireOwnMembers(action) {
         throw usageError(
           `Quorate can't ${action}: another tool runs the members (run: external)`,
-          'use that tool, then update the plan with quorate adopt',
+          `use that tool, then update the plan with ${command('adopt')}`,
         );
       },
       describeCrlCopies: async (dir) => [

@@ -3,8 +3,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { escapeInvisible, pluralize } from '../../text/shown.js';
@@ -103,7 +103,6 @@ async function newerState(
 /** Another folder would have changed the host's record too. If that still names DIR's CA, only the files were overwritten. */
 function authorityConflict(
   { record }: Installation,
-  dir: string,
   [own]: readonly KnownAuthority[],
   generations: readonly string[],
 ): Conflict {
@@ -113,7 +112,7 @@ function authorityConflict(
   return {
     kind: 'other-ca',
     what: `${what}, although it was last deployed from this folder`,
-    hint: `if its certificates were overwritten by mistake: quorate deploy --replace-ca --dir ${quoteShellIfNeeded(dir)} reinstalls them, and this folder's client kits keep working`,
+    hint: `if its certificates were overwritten by mistake: ${command('deploy --replace-ca')} reinstalls them, and this folder's client kits keep working`,
   };
 }
 
@@ -130,7 +129,7 @@ export async function detectConflicts<Host extends InspectedHost>(
     const ofOwner = ownerConflict(plan, member, found);
     if (ofOwner?.kind === 'other-member') return ofOwner;
     if (found.authorities.length > 0 && !known.some(({ root }) => found.authorities.includes(root)))
-      return ofOwner ?? authorityConflict(found, dir, known, generations);
+      return ofOwner ?? authorityConflict(found, known, generations);
     const newer = await newerState(found, dir, known, generations);
     return newer === undefined ? ofOwner : { kind: 'stale', what: newer };
   };
@@ -138,7 +137,6 @@ export async function detectConflicts<Host extends InspectedHost>(
 }
 
 function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what: string; hint: string } {
-  const deploy = (option: string): string => `quorate deploy ${option} --dir ${quoteShellIfNeeded(dir)}`;
   switch (kind) {
     case 'other-member':
       return {
@@ -148,7 +146,7 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
     case 'other-engine':
       return {
         what: 'hosts have another engine or run mode than the plan',
-        hint: `set engine and run in the plan as they were; to change them: quorate snapshot save, ${deploy('--remove')}, then edit the plan and restore the snapshot`,
+        hint: `set engine and run in the plan as they were; to change them: ${command('snapshot save')}, ${command('deploy --remove')}, then edit the plan and restore the snapshot`,
       };
     case 'other-ca':
       return {
@@ -156,13 +154,13 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
         // With shared copies, this CA may be the one that a removed administrator has.
         hint:
           plan.admins === undefined
-            ? `use the folder that deployed them. If it is lost: ${deploy('--replace-ca')} keeps the data, and every client needs a new kit`
-            : newFingerprintHint(dir),
+            ? `use the folder that deployed them. If it is lost: ${command('deploy --replace-ca')} keeps the data, and every client needs a new kit`
+            : newFingerprintHint(),
       };
     case 'stale':
       return {
         what: `${dir} is an outdated copy: the hosts were deployed from a copy with newer changes`,
-        hint: `${plan.admins === undefined ? 'use the newest copy, or update this one from it' : pullHint(dir)}. If it is lost: ${deploy('--recover')}`,
+        hint: `${plan.admins === undefined ? 'use the newest copy, or update this one from it' : pullHint()}. If it is lost: ${command('deploy --recover')}`,
       };
   }
 }

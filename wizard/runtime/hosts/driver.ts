@@ -2,6 +2,7 @@ import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { adoptedMembers, recordAdoptedMembers } from '../../workspace/adoption.js';
 import type {
@@ -106,8 +107,7 @@ export class HostDriver implements RolloutDriver {
     const suffix = (await deployedInstanceSuffix(dir)) ?? layout.suffix;
     if (suffix === layout.suffix) return;
     const what = `the cluster was deployed ${suffix === '' ? 'without an instance' : `with instance: ${suffix.slice(1)}`}; nothing was changed`;
-    const hint =
-      'set instance in the plan as it was; to change it: quorate snapshot save, quorate deploy --remove, then edit the plan and restore the snapshot';
+    const hint = `set instance in the plan as it was; to change it: ${command('snapshot save')}, ${command('deploy --remove')}, then edit the plan and restore the snapshot`;
     throw new WizardError('host-unfit', what, { hint });
   }
 
@@ -217,7 +217,7 @@ export class HostDriver implements RolloutDriver {
       const remedy = reason && hostRemedy(reason);
       hint ??= remedy && `on the host of ${name}, ${remedy}; then run the same command again`;
       if (names.length === 1 && this.#context.plan.members.length > 1 && mentionsOtherCluster(log))
-        hint ??= `${name} has the data of another cluster than its peers, as after a restore on one host only; to discard it: quorate recover --replace ${name}`;
+        hint ??= `${name} has the data of another cluster than its peers, as after a restore on one host only; to discard it: ${command('recover --replace', name)}`;
     }
     const inspectAgain = async () =>
       checkNetwork(

@@ -2,6 +2,7 @@
 
 import { engineFor } from '../../engine/engines.js';
 import type { Finding } from '../../errors/finding.js';
+import { command } from '../../errors/hints.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js';
 import { listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
@@ -60,7 +61,7 @@ function checkRelease({ facts, probe, release }: HostCheckInput): Finding[] {
   if (release?.archive === undefined || release.id === facts.release?.id) return [];
   const { architecture, requirements = { libraries: [], glibcMinor: 0 } } = release;
   if (architecture !== facts.architecture) {
-    const hint = `use a file for ${facts.architecture}; quorate deploy MEMBER changes one host at a time`;
+    const hint = `use a file for ${facts.architecture}; ${command('deploy MEMBER')} changes one host at a time`;
     return [{ what: `its processor is ${facts.architecture}, and the release is for ${architecture}`, hint }];
   }
   const { glibcMinor = Number.POSITIVE_INFINITY, libraries } = probe;
@@ -130,7 +131,7 @@ function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink
   );
   const isOwn = name === member.name && token === cluster.name;
   if (isOwn && used !== folder && (runs || (facts.wasStarted && data.length === 0))) {
-    const hint = `one member at a time: stop it, move the content of ${used} to ${folder}, and run quorate deploy ${member.name}`;
+    const hint = `one member at a time: stop it, move the content of ${used} to ${folder}, and run ${command('deploy', member.name)}`;
     return [{ what: `its data is in ${used}, and the plan says ${folder}`, hint }];
   }
   const owner = name === undefined ? 'another installation' : `member ${name} of cluster ${token}`;

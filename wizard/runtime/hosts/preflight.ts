@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { canonicalHost, isIpAddress } from '../../plan/address.js';
 import { listenAddress, type Member, type Plan, peerUrl, quorumSize } from '../../plan/plan.js';
@@ -109,8 +110,8 @@ export function missingDataError({ members }: Plan, layout: HostLayout, lost: re
   const others = members.flatMap(({ name }) => (names.includes(name) ? [] : [name]));
   const hint =
     others.length >= quorumSize(members.length)
-      ? `quorate deploy ${others.join(' ')}; then quorate member replace ${names[0]}`
-      : 'quorate recover continues from a survivor or a backup; for a new, empty cluster: quorate deploy --remove, then quorate deploy';
+      ? `${command('deploy', ...others)}; then ${command('member replace', ...names.slice(0, 1))}`
+      : `${command('recover')} continues from a survivor or a backup; for a new, empty cluster: ${command('deploy --remove')}, then ${command('deploy')}`;
   const folders = [...new Set(lost.map(layout.dataFolder))].join(', ');
   return new WizardError(
     'host-unfit',

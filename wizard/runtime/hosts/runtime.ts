@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
@@ -14,24 +15,23 @@ import { runsOnThisMachine } from '../ssh/this-machine.js';
 import { deployedReleases, isDeployed, pendingHostChanges } from './deployed.js';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
-  start: 'quorate deploy',
+  start: command('deploy'),
   afterMove: undefined,
-  startRestored: 'quorate deploy --restore',
+  startRestored: command('deploy --restore'),
   restartMember: () => `on its host: ${layout.restartLine}`,
-  reloadHint:
-    'quorate deploy, or copy members/NAME to their hosts and restart one member at a time; then run the same command again',
-  addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
-  deliver(dir, flag, unmanaged) {
-    if (unmanaged === undefined) return `quorate deploy${flag}`;
+  reloadHint: `${command('deploy')}, or copy members/NAME to their hosts and restart one member at a time; then run the same command again`,
+  addToStore: (reason) => `start the cluster, then run ${command('bootstrap')} (${reason})`,
+  deliver(dir, unmanaged) {
+    if (unmanaged === undefined) return command('deploy');
     const { name, host } = unmanaged;
-    return `quorate deploy ${name}${flag}, or copy ${quoteShellIfNeeded(join(dir, memberTree(name)))} to ${host}`;
+    return `${command('deploy', name)}, or copy ${quoteShellIfNeeded(join(dir, memberTree(name)))} to ${host}`;
   },
   whenUploaded: ' once they are on their hosts',
   reachability: [],
   adoption: () => [],
   installLine({ name, host }, dir) {
     // The folders of a member's tree do not have the name of the instance.
-    if (layout.suffix !== '') return `quorate deploy ${name} --script . --dir ${quoteShellIfNeeded(dir)}`;
+    if (layout.suffix !== '') return command('deploy', name, '--script', '.');
     const commands = ['tar -xC / --no-same-owner', ...layout.startLines].join(' && ');
     return `tar -cC ${quoteShellIfNeeded(join(dir, memberTree(name)))} etc | ssh root@${urlHost(host)} '${commands}'`;
   },
@@ -40,10 +40,10 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
 const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath']): MemberDriver => ({
   restartsBlindly: true,
   startTimeoutMs: layout.startTimeoutMs,
-  requireLocal(dir) {
+  requireLocal() {
     const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
     throw new WizardError('not-local', what, {
-      hint: `quorate deploy --dir ${quoteShellIfNeeded(dir)} installs and starts them`,
+      hint: `${command('deploy')} installs and starts them`,
     });
   },
   requireOwnMembers() {},

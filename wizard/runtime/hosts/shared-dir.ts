@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { toArchive } from '../../packaging/release.js';
 import { escapeInvisible } from '../../text/shown.js';
@@ -51,7 +52,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
         for (let holder = await take(host); holder !== undefined; holder = await take(host)) {
           const what = `${escapeInvisible(holder)} is changing the cluster`;
           if (performance.now() > deadline)
-            throw new WizardError('busy', what, { hint: 'wait until that has ended, then run quorate pull' });
+            throw new WizardError('busy', what, { hint: `wait until that has ended, then run ${command('pull')}` });
           progress(`waiting: ${what}`);
           await delay(pollMs, undefined, { signal });
         }

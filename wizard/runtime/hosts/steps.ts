@@ -3,6 +3,7 @@
 import assert from 'node:assert';
 import { basename, join } from 'node:path';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import { restoredFolder } from '../../workspace/layout.js';
@@ -95,7 +96,6 @@ async function stageReleases(targets: readonly DeployTarget[]): Promise<void> {
   });
   if (failures.flat().length === 0) return;
   const what = `release ${targets[0]?.release?.version} does not run on these hosts; no member was changed:\n${failures.flat().join('\n')}`;
-  const hint =
-    'install the missing libraries there, or deploy a build that runs on their system; then run quorate deploy again';
+  const hint = `install the missing libraries there, or deploy a build that runs on their system; then run ${command('deploy')} again`;
   throw new WizardError('host-unfit', what, { hint });
 }

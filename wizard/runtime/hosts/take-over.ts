@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
 import { isSignedBy, readCertificates, readText } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { clientUrl, type Member, peerUrl, rootUserAndRole } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
@@ -28,7 +29,7 @@ export async function checkTakeOver(
     .map(({ name }) => name)
     .filter((name) => adopted.has(name) && all.every(({ member }) => member.name !== name));
   if (others.length > 0) {
-    const hint = 'quorate deploy';
+    const hint = command('deploy');
     const what = `all adopted members must be taken over together, including ${others.join(', ')}`;
     throw new WizardError('usage', what, { hint });
   }
@@ -40,8 +41,7 @@ export async function checkTakeOver(
   });
   if (found.flat().length > 0) {
     const what = `members can't be taken over while they serve; nothing was changed:\n${found.flat().join('\n')}`;
-    const hint =
-      'change that first; or move the data to a new cluster: quorate snapshot save, quorate snapshot restore';
+    const hint = `change that first; or move the data to a new cluster: ${command('snapshot save')}, ${command('snapshot restore')}`;
     throw new WizardError('host-unfit', what, { hint });
   }
   for (const { member } of foreign) {

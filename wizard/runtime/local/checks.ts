@@ -1,9 +1,9 @@
 // Finds what would make members fail, before they are started.
 
 import { join } from 'node:path';
-import { quoteShellIfNeeded } from '#templates';
 import type { DataState } from '../../engine/data-state.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { dataFolder } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
@@ -60,13 +60,12 @@ function withLeaving(faults: readonly MemberFault[], { name }: Member, members: 
 function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): void {
   if (states.every((state) => state === 'missing')) return;
   const folder = plan.cluster.dataDir ?? join(dir, dataFolder);
-  const hint = `quorate up starts the cluster with this data; to discard it, move ${folder} away first`;
+  const hint = `${command('up')} starts the cluster with this data; to discard it, move ${folder} away first`;
   throw new WizardError('usage', `--new-cluster is for members without data, and there is data in ${folder}`, { hint });
 }
 
-function allDataLostError({ plan, dir }: Pick<UpOptions, 'plan' | 'dir'>): WizardError {
+function allDataLostError({ plan }: Pick<UpOptions, 'plan'>): WizardError {
   const of = plan.members.length === 1 ? 'the only member' : `all ${plan.members.length} members`;
-  const flag = `--dir ${quoteShellIfNeeded(dir)}`;
-  const hint = `quorate snapshot restore FILE ${flag} restores a backup; quorate up --new-cluster ${flag} starts an empty cluster`;
+  const hint = `${command('snapshot restore FILE')} restores a backup; ${command('up --new-cluster')} starts an empty cluster`;
   return new WizardError('member-failed', `the data of ${of} of ${plan.cluster.name} is missing`, { hint });
 }

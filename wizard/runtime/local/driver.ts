@@ -6,6 +6,7 @@ import type { Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { restoredFolder, runFolder } from '../../workspace/layout.js';
 import { requireLocalPids, usesOldDirPath } from '../../workspace/pid-files.js';
@@ -118,7 +119,7 @@ export class LocalDriver implements RolloutDriver {
       if (host?.isMoved === true) await checkNewPorts(member, present);
       const fault = joining.includes(member.name) ? undefined : await dataFault(this.#plan, this.#dir, member);
       if (fault === undefined) continue;
-      const hint = 'if dataDir was changed: quorate down, move the data there, then quorate up';
+      const hint = `if dataDir was changed: ${command('down')}, move the data there, then ${command('up')}`;
       throw new WizardError('member-failed', `${member.name} can't be restarted: ${fault.why}`, { hint });
     }
   }

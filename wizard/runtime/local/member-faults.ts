@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
-import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../workspace/pid-files.js';
@@ -14,12 +14,9 @@ import { localDataFolder } from './launch.js';
 import { dataState, readClusterId } from './member-data.js';
 import { logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
 
-const memberReplaceCommand = (name: string, dir: string): string =>
-  `quorate member replace ${name} --dir ${quoteShellIfNeeded(dir)}`;
-
 /** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
-const lostDataCommand = ({ members }: Plan, name: string, dir: string): string =>
-  members.length > 1 ? memberReplaceCommand(name, dir) : `quorate recover --dir ${quoteShellIfNeeded(dir)}`;
+const lostDataCommand = ({ members }: Plan, name: string): string =>
+  members.length > 1 ? command('member replace', name) : command('recover');
 
 /** Checks the data of a member before it is started: without it, the member could vote a second time. */
 export async function dataFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
@@ -27,7 +24,7 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
   const state = await dataState(plan, dir, member);
   if (state === 'there') return undefined;
   if (state === "another engine's") {
-    const next = `set engine back in the plan, and move the data with quorate snapshot save and restore`;
+    const next = `set engine back in the plan, and move the data with ${command('snapshot save')} and restore`;
     return {
       name,
       why: `its data was written by the other engine: the plan says engine: ${plan.cluster.engine}`,
@@ -38,7 +35,7 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
   return {
     name,
     why: 'its data is missing, although it was a member before',
-    next: lostDataCommand(plan, name, dir),
+    next: lostDataCommand(plan, name),
     hasLostData: true,
   };
 }
@@ -57,7 +54,7 @@ export async function diagnoseMembers(
   const found = members.map(async (member): Promise<MemberFault | undefined> => {
     const { name } = member;
     const cluster = clusters.get(name);
-    if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual, dir);
+    if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual);
     const pid = await readMemberPid(dir, name);
     if (pid !== undefined) return loggedFault(plan, dir, name);
     return (await dataFault(plan, dir, member)) ?? (await errorFault(plan, dir, name));
@@ -65,9 +62,9 @@ export async function diagnoseMembers(
   return (await Promise.all(found)).filter((fault) => fault !== undefined);
 }
 
-function foreign(name: string, cluster: string, usual: string, dir: string): MemberFault {
+function foreign(name: string, cluster: string, usual: string): MemberFault {
   const why = `its data belongs to cluster ${cluster}, but the others belong to ${usual}: was only this member restored from a snapshot?`;
-  return { name, why, next: memberReplaceCommand(name, dir), hasLostData: true };
+  return { name, why, next: command('member replace', name), hasLostData: true };
 }
 
 /** The id that a majority has; undefined if there is none, since no member is then an outlier. */
@@ -79,7 +76,7 @@ function mostFrequent(ids: readonly (string | undefined)[]): string | undefined 
 /** Diagnoses a running member from its log, since its data may not exist yet. */
 async function loggedFault(plan: Plan, dir: string, name: string): Promise<MemberFault | undefined> {
   const why = await readIsolationReason(dir, name, (await readLogStartOffset(dir, name)) ?? 0);
-  return why === undefined ? undefined : { name, why, next: lostDataCommand(plan, name, dir), hasLostData: true };
+  return why === undefined ? undefined : { name, why, next: lostDataCommand(plan, name), hasLostData: true };
 }
 
 async function errorFault(plan: Plan, dir: string, name: string): Promise<MemberFault | undefined> {
@@ -95,7 +92,7 @@ async function hungFault(dir: string, name: string): Promise<MemberFault | undef
   const pid = await readMemberPid(dir, name);
   const started = pid === undefined ? undefined : startTimeOf(pid);
   if (started === undefined || Date.now() - started.getTime() < startsWithinMs) return undefined;
-  const next = `kill -KILL ${pid}; quorate up --detach --dir ${quoteShellIfNeeded(dir)}`;
+  const next = `kill -KILL ${pid}; ${command('up --detach')}`;
   return { name, why: 'it is running but does not respond, while a majority does', next };
 }
 
@@ -118,15 +115,15 @@ export async function diagnoseUnresponsive(
 /**
  * Adds the start command to a member's own hint, as after a full disk. The member does not know how it was launched.
  */
-const withCommand = (hint: string | undefined, dir: string): string | undefined =>
-  hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine(dir)}` : hint;
+const withCommand = (hint: string | undefined): string | undefined =>
+  hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine()}` : hint;
 
 function faultFromExitReason(plan: Plan, dir: string, name: string, reason: ExitReason): MemberFault {
   const { text, hint } = reason;
   const hasLostData = meansLostData(reason);
   const next = hasLostData
-    ? lostDataCommand(plan, name, dir)
-    : (withCommand(hint, dir) ?? hostRemedy(reason) ?? `look at its log: ${logPath(dir, name)}`);
+    ? lostDataCommand(plan, name)
+    : (withCommand(hint) ?? hostRemedy(reason) ?? `look at its log: ${logPath(dir, name)}`);
   return { name, why: text.replace(/\s*\n\s*/g, ' '), next, hasLostData };
 }
 
@@ -150,7 +147,7 @@ export function tooFewMembersError(
 ): WizardError {
   const lines = faults.map(({ name, why }) => `\n  ${name}: ${why}`).join('');
   const what = `${members - faults.length} of ${members} members can run, but ${needed} are needed:${lines}`;
-  return new WizardError('member-failed', what, { faults, hint: faults[0]?.next ?? 'quorate doctor' });
+  return new WizardError('member-failed', what, { faults, hint: faults[0]?.next ?? command('doctor') });
 }
 
 export const stopReasonTexts: Readonly<Record<StopReason, string>> = {

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
@@ -115,7 +116,7 @@ export class StartupWaiter {
       name,
       error instanceof WizardError
         ? faultFromError(this.#options.plan, this.#options.dir, name, error)
-        : { name, why: error.message, next: 'quorate doctor' },
+        : { name, why: error.message, next: command('doctor') },
     );
   }
 
@@ -173,7 +174,7 @@ export class StartupWaiter {
       const pid = await readMemberPid(dir, name);
       const restart = pid === undefined ? '' : `kill -KILL ${pid}; `;
       const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}`;
-      this.#faults.set(name, { name, why, next: `${restart}${upCommandLine(dir)}` });
+      this.#faults.set(name, { name, why, next: `${restart}${upCommandLine()}` });
     }
     this.#waiting = new Map();
   }

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { listFolder } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { isAdopted } from '../../workspace/adoption.js';
@@ -20,21 +21,21 @@ import { diagnoseUnresponsive, readStopReason, stopReasonTexts } from './member-
 import { readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
 
-const texts: RuntimeTexts = {
-  start: 'quorate up',
-  afterMove: 'quorate up --detach',
-  startRestored: 'quorate up --detach',
+const localTexts = (): RuntimeTexts => ({
+  start: command('up'),
+  afterMove: command('up --detach'),
+  startRestored: command('up --detach'),
   restartMember: upCommandLine,
   reloadHint: 'check their logs in DIR/run, then run the same command again',
-  addToStore: (flag) => `quorate up --detach${flag} && quorate bootstrap${flag}`,
+  addToStore: () => `${command('up --detach')} && ${command('bootstrap')}`,
   deliver: () => undefined,
   whenUploaded: '',
   reachability: ['the members listen on this machine only: the control plane has to run here, too'],
   adoption: (dir) => [
-    `to manage the members with quorate up afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`,
+    `to manage the members with ${command('up')} afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`,
   ],
-  installLine: (_member, dir) => upCommandLine(dir),
-};
+  installLine: upCommandLine,
+});
 
 const membersInDir = ({ members, cluster }: Plan): readonly Member[] =>
   members.filter(({ dataDir }) => (dataDir ?? cluster.dataDir) === undefined);
@@ -51,7 +52,7 @@ function layoutOf(plan: Plan): MemberLayout {
     dataFolders: () => (inDir.length === 0 ? [] : [dataFolder, ...inDir.map(({ name }) => memberDataFolder(name))]),
     crlPath: (member) => join(memberFolder(member), crlFileName),
     hostLayout() {
-      throw usageError(`the members of ${plan.cluster.name} run on this machine`, 'quorate up starts them');
+      throw usageError(`the members of ${plan.cluster.name} run on this machine`, `${command('up')} starts them`);
     },
   };
 }
@@ -105,9 +106,8 @@ function driverOf(plan: Plan): MemberDriver {
         );
         return contents.flat().some((name) => name !== 'lost+found');
       },
-      async requireEmpty(dir, flag) {
-        for (const member of plan.members)
-          await refuseData(localDataFolder(plan, member, dir), inDir.includes(member), flag);
+      async requireEmpty(dir) {
+        for (const member of plan.members) await refuseData(localDataFolder(plan, member, dir), inDir.includes(member));
       },
       async recordAddresses(dir) {
         for (const member of plan.members)
@@ -123,14 +123,18 @@ function driverOf(plan: Plan): MemberDriver {
 }
 
 /** Members as processes on this machine. */
-export const localRuntime = (plan: Plan): Runtime => ({ layout: layoutOf(plan), driver: driverOf(plan), texts });
+export const localRuntime = (plan: Plan): Runtime => ({
+  layout: layoutOf(plan),
+  driver: driverOf(plan),
+  texts: localTexts(),
+});
 
 /** Refuses to restore into a folder with data. @param isInDir whether it is in DIR/data, which the hint then moves as a whole */
-async function refuseData(folder: string, isInDir: boolean, flag: string): Promise<void> {
+async function refuseData(folder: string, isInDir: boolean): Promise<void> {
   if ((await listFolder(folder)).length === 0) return;
   // A mount point can't be moved: its own hint follows.
   if ((await stat(folder)).dev !== (await stat(dirname(folder))).dev) return;
   const moved = isInDir ? dirname(folder) : folder;
-  const hint = `add --yes to replace the data; or stop the members and move their data away: quorate down${flag}; mv ${quoteShellIfNeeded(moved)} ${quoteShellIfNeeded(`${moved}.before`)}`;
+  const hint = `add --yes to replace the data; or stop the members and move their data away: ${command('down')}; mv ${quoteShellIfNeeded(moved)} ${quoteShellIfNeeded(`${moved}.before`)}`;
   throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
 }

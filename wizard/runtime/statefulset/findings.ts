@@ -1,5 +1,6 @@
 // Compares the objects in Kubernetes with the plan. Pure.
 
+import { command } from '../../errors/hints.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { valueAt } from '../../text/input.js';
@@ -44,13 +45,13 @@ function describePod(pod: unknown): string | undefined {
 }
 
 /** Explains the members that do not respond, if their pods do. */
-export function podFaults(plan: Plan, silent: readonly Member[], pods: readonly unknown[], flag: string) {
+export function podFaults(plan: Plan, silent: readonly Member[], pods: readonly unknown[]) {
   const { members } = plan;
   const remedy = (name: string): string => {
     if (members.length - silent.length >= quorumSize(members.length))
-      return `if its volume was lost: quorate member replace ${name}${flag}`;
+      return `if its volume was lost: ${command('member replace', name)}`;
     const cannotBootstrap = silent.length === members.length && members.some(({ joins }) => joins);
-    return `if the volumes were lost: ${cannotBootstrap ? newClusterHint : `quorate snapshot restore FILE${flag}`}`;
+    return `if the volumes were lost: ${cannotBootstrap ? newClusterHint : command('snapshot restore FILE')}`;
   };
   return silent.flatMap(({ name }) => {
     const why = describePod(pods.find((pod) => valueAt(pod, 'metadata', 'name') === name));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
+import { command } from '../../errors/hints.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
@@ -98,10 +99,10 @@ function textsOf(plan: Plan): RuntimeTexts {
   return {
     start: apply('DIR'),
     afterMove: undefined,
-    startRestored: 'copy these folders into the volumes, as docs/statefulset.md describes, then run quorate bootstrap',
+    startRestored: `copy these folders into the volumes, as docs/statefulset.md describes, then run ${command('bootstrap')}`,
     restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
     reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,
-    addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
+    addToStore: (reason) => `start the cluster, then run ${command('bootstrap')} (${reason})`,
     deliver: apply,
     whenUploaded: ' once the Secret is applied',
     reachability: ['the members have names that only resolve inside their Kubernetes cluster'],
@@ -116,7 +117,7 @@ function textsOf(plan: Plan): RuntimeTexts {
 export function statefulSetRuntime(plan: Plan): Runtime {
   const texts = textsOf(plan);
   const service = `${plan.cluster.name}.${namespaceOf(plan)}.svc`;
-  const { layout, driver } = unmanagedRuntime(plan, `quorate apply, then ${texts.start}`);
+  const { layout, driver } = unmanagedRuntime(plan, `${command('apply')}, then ${texts.start}`);
   return {
     layout: {
       ...layout,
@@ -146,13 +147,13 @@ export function statefulSetRuntime(plan: Plan): Runtime {
         if (options.hosts !== 'none') await (await import('./guard.js')).checkInstallation(plan, options);
         return run();
       },
-      async diagnose(dir, silent) {
+      async diagnose(_dir, silent) {
         if (silent.length === 0) return [];
         const { objects = [] } = await getObjects(
           plan,
           silent.map(({ name }) => `pod/${name}`),
         );
-        return podFaults(plan, silent, objects, ` --dir ${quoteShellIfNeeded(dir)}`);
+        return podFaults(plan, silent, objects);
       },
       updateBundle: (dir) => updateSecret(plan, dir),
       requireOwnMembers() {},

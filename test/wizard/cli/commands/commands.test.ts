@@ -123,7 +123,7 @@ const findings: readonly (readonly [args: readonly string[], code: number, said:
   [
     ['plan', '--dir', '/nonexistent'],
     1,
-    /^error: there is no plan at \/nonexistent\/quorate\.yaml\nhint: quorate init creates one/,
+    /^error: there is no plan at \/nonexistent\/quorate\.yaml\nhint: quorate init --dir \/nonexistent creates one/,
   ],
   [['init', '--yes', '--dir', '/dev/null/x'], 1, /^error: .*\/dev\/null\/x.*\nhint: /],
   [['init', '--answers', '/nonexistent', '--dir', '/nonexistent'], 1, /^error: the answers can't be read: .*\nhint: /],

@@ -1,6 +1,7 @@
 import { fetchDeniedRequests } from '../../../access/denied.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../text/shown.js';
 import type { Context } from '../command.js';
@@ -8,18 +9,18 @@ import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 export async function accessDeniedCommand(context: Context, given: Options<'access denied'>): Promise<void> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   const plan = await readPlan(context);
   const engine = engineFor(plan);
   if (!engine.recordsDenials)
     throw usageError(
       `${engine.title} does not record rejected requests`,
-      `quorate access explain USER KEY${flag} checks a key; members with the setting log-level: debug log each request`,
+      `${command('access explain USER KEY')} checks a key; members with the setting log-level: debug log each request`,
     );
   const { requests: all, unread } = await fetchDeniedRequests(plan, dir, signal);
   if (unread.length === plan.members.length)
     throw new WizardError('not-running', `no member could be asked: ${unread[0]?.reason}`, {
-      hint: `quorate status${flag}`,
+      hint: [{ command: ['status'] }],
     });
   const requests = all.filter(({ user }) => given.user === undefined || user === given.user);
   for (const { member, reason } of unread) terminal.warn(`${member} could not be asked: ${reason}`);
@@ -37,5 +38,5 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
     ]),
   ]);
   const access = requests.some(({ method }) => /\/(Put|DeleteRange)$/.test(method)) ? 'readwrite' : 'read';
-  terminal.say(`to allow a prefix: quorate role grant ROLE --${access} PREFIX${flag}`);
+  terminal.say(`to allow a prefix: ${command('role grant ROLE', `--${access}`, 'PREFIX')}`);
 }

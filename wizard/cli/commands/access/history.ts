@@ -4,6 +4,7 @@ import type { AccessHistory } from '../../../access/history/events.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
 import { describeEvent } from '../../../access/history/words.js';
 import { synchronizeHistory } from '../../../access/records/synchronize.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { expiryRule, parseExpiry } from '../../../plan/until.js';
 import { didYouMean } from '../../../text/nearest.js';
@@ -21,13 +22,13 @@ function periodOf({ at }: Options<'access history'>): readonly [start: number, e
 }
 
 export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   const [start, end] = periodOf(given);
   const { history: all, isComplete } = await synchronizeHistory(await readPlan(context), dir);
   if (!isComplete) terminal.warn('neither the cluster nor the portal responds: recent portal events may be missing');
   if (all.length === 0)
-    terminal.say(`nothing is recorded yet; while the cluster runs, quorate apply${flag} records the present roles`);
+    terminal.say(`nothing is recorded yet; while the cluster runs, ${command('apply')} records the present roles`);
   const own = all.filter(({ user }) => given.user === undefined || user === given.user);
   if (given.user !== undefined && own.length === 0 && all.length > 0) {
     const names = [...new Set(all.map(({ user }) => user))].filter((user) => user !== '');

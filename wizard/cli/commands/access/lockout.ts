@@ -5,6 +5,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { readAccess } from '../../../access/live.js';
 import { toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { clientRoles, distinctClients, readClientCertificates } from '../../../operations/adopt/clients.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { servesKubernetes } from '../../../store/client.js';
@@ -35,7 +36,7 @@ export async function confirmLockout(
   client: EtcdClient,
   given: Options<'bootstrap'>,
 ): Promise<void> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   const named = await readClientCertificates(
     given.clients ?? [],
     await readText(join(dir, (await adminFiles(dir)).ca)),
@@ -50,13 +51,13 @@ export async function confirmLockout(
     if (roles.length > 0) terminal.say(`keeps access: ${who}, as ${roles.join(', ')}`);
     else terminal.warn(`would be locked out: ${who}`);
   }
-  terminal.say(`there may be other clients; to check their certificates: quorate bootstrap --clients PATH…${flag}`);
+  terminal.say(`there may be other clients; to check their certificates: ${command('bootstrap --clients PATH…')}`);
   if (await servesKubernetes(client, signal))
     terminal.warn(
       'Kubernetes uses this store: the certificate in --etcd-certfile of every API server needs a user with the role root',
     );
   if (given.yes === true) return;
-  const hint = `quorate user add NAME --role ROLE${flag} gives a client access (API servers and backup jobs need the role root); quorate bootstrap --yes${flag} enables auth`;
+  const hint = `${command('user add NAME --role ROLE')} gives a client access (API servers and backup jobs need the role root); ${command('bootstrap --yes')} enables auth`;
   if (!terminal.interactive)
     throw new WizardError(
       'answer-refused',

@@ -10,6 +10,7 @@ import { flattenPhases } from '../../../access/steps.js';
 import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import type { Plan } from '../../../plan/plan.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
@@ -127,7 +128,7 @@ async function readDeclaration(
     const own = await readPlan(context);
     return { declared: own.access, own };
   }
-  const hint = 'quorate access export prints the present users and roles of the cluster as a file to start with';
+  const hint = `${command('access export')} prints the present users and roles of the cluster as a file to start with`;
   throw usageError('--endpoints needs --file', hint);
 }
 
@@ -144,5 +145,5 @@ async function authOff(
   );
   const first = (await servesKubernetes(client, signal)) ? `${missingApiServerUserHint}; then ` : '';
   const foreign = `create the user root with the role root, then etcdctl ${flags.join(' ')} auth enable`;
-  return `auth is disabled, so permissions have no effect; to enable it: ${first}${endpoints === '' ? 'quorate bootstrap' : foreign}`;
+  return `auth is disabled, so permissions have no effect; to enable it: ${first}${endpoints === '' ? command('bootstrap') : foreign}`;
 }

@@ -1,5 +1,6 @@
 import { type AccessDrift, isDrifted } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
+import { command } from '../../../errors/hints.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import type { Terminal } from '../../terminal.js';
 
@@ -37,6 +38,8 @@ export function showDrift(terminal: Terminal, drift: AccessDrift | undefined): v
   if (!isDrifted(drift)) return;
   showChanges(terminal, drift.changes);
   if (drift.authIsOn)
-    terminal.say(`users and roles ${where}: ${formatChangeCounts(drift.changes)}; quorate access apply applies them`);
-  else terminal.say(`auth is disabled ${where}: quorate bootstrap enables it`);
+    terminal.say(
+      `users and roles ${where}: ${formatChangeCounts(drift.changes)}; ${command('access apply')} applies them`,
+    );
+  else terminal.say(`auth is disabled ${where}: ${command('bootstrap')} enables it`);
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { authorityFiles, isTokenUri, pathExists } from '#pki';
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { hasCluster } from '../../../plan/plan.js';
 import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
@@ -35,18 +36,18 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
 
 /** `quorate cert ca-request` */
 export async function caRequestCommand(context: Context, { json }: Options<'cert ca-request'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const plan = await readPlanOrStandalone(context, false);
   const request = await createCaCsr(context, plan);
   if (!hasCluster(plan)) terminal.say(`note: ${dir} has no cluster yet; for an existing one, use --dir`);
   if (json === true) terminal.json({ request });
   else terminal.result(request);
-  terminal.say(`have it signed as a CA certificate; then: quorate cert ca-install CERTIFICATE --root ROOT${flag}`);
+  terminal.say(`have it signed as a CA certificate; then: ${command('cert ca-install CERTIFICATE --root ROOT')}`);
 }
 
 /** `quorate cert ca-install` */
 export async function caInstallCommand(context: Context, given: Options<'cert ca-install'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const certificates = await readChain(given.certificate, given);
   const { folder, isSuccessor, notes } = await installCa(context, certificates, await checksOf(context, given));
   for (const note of notes) terminal.say(`note: ${note}`);
@@ -56,7 +57,7 @@ export async function caInstallCommand(context: Context, given: Options<'cert ca
   const setUp = (await pathExists(join(dir, planFile))) ? 'apply' : 'init';
   const next = isSuccessor ? 'cert rotate-ca' : setUp;
   terminal.say(
-    `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}; next: quorate ${next}${flag}`,
+    `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}; next: ${command(next)}`,
   );
 }
 

@@ -70,8 +70,8 @@ async function filesOf(
   format: ExportFormat,
   given: Options<'cert export'>,
 ): Promise<readonly ExportedFile[]> {
-  const { terminal, dir, flag } = context;
-  if (format === 'kubeadm') return kubeadmExport(what, await readPlan(context), dir, flag);
+  const { terminal, dir } = context;
+  if (format === 'kubeadm') return kubeadmExport(what, await readPlan(context), dir);
   const others = { key: given.key, ca: given.ca };
   const { name, paths } = looksLikePath(what)
     ? await resolveSourceByPath(what, dir, others)

@@ -39,7 +39,7 @@ const normalized = (text: string): string | undefined => {
 async function withNamesOf(
   csr: CertificateRequest,
   request: AdHocIssueRequest,
-  { terminal, flag }: Context,
+  { terminal }: Context,
   given: Options<'cert issue'>,
 ): Promise<AdHocIssueRequest> {
   const granted = new Set(request.names.map(normalized));
@@ -53,8 +53,8 @@ async function withNamesOf(
   const names = [request.commonName, ...(given.names ?? []), ...(given.san ?? []), ...more].filter(
     (name) => name !== '',
   );
-  const line = [profileName(request.profile), ...names, ...options].map(quoteShellIfNeeded).join(' ');
-  throw new WizardError('answer-refused', what, { hint: `to grant them: quorate cert issue ${line}${flag}` });
+  const words = ['cert', 'issue', profileName(request.profile), ...names, ...options];
+  throw new WizardError('answer-refused', what, { hint: [{ text: 'to grant them', command: words }] });
 }
 
 export async function certIssueCommand(

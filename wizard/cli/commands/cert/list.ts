@@ -40,7 +40,7 @@ export async function certListCommand(context: Context, given: Options<'cert lis
   else if (!terminal.table([headings, ...rows], ['BY', 'ISSUED', 'SERIAL']))
     terminal.say('--verbose also shows serial numbers, and who issued each');
   if (more) terminal.say(`there are more certificates: --page ${listing.page + 1}`);
-  for (const line of formatWarnings(unlisted, context.flag)) terminal.warn(line);
+  for (const line of formatWarnings(unlisted)) terminal.warn(line);
 }
 
 /** With `--expires-within` as the only filter: the certificates in use that another tool has issued. */

@@ -13,6 +13,7 @@ import {
 } from '../../../certificates/renew/held.js';
 import { renewManagedCertificates as renewAll } from '../../../certificates/renew/renew.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import type { RenewedHostCertificate } from '../../../operations/kubeadm-certificates.js';
 import { type Member, type Plan, rootUserAndRole } from '../../../plan/plan.js';
@@ -72,7 +73,7 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
     else for (const row of rows) terminal.result(row.join('  '));
   }
   const remaining = due.filter(({ kind, member }) => kind !== 'file' && !onHosts.some((each) => each === member));
-  for (const line of formatWarnings(remaining, context.flag)) terminal.warn(line);
+  for (const line of formatWarnings(remaining)) terminal.warn(line);
   if (chosen.length > 0 || (onHosts.length === 0 && remaining.every(({ advisory }) => advisory)))
     terminal.say(summary(chosen, plan, dryRun, onlyDue));
   if (!dryRun) suggestNextSteps(context, chosen, given.newKey === true);
@@ -82,7 +83,7 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
 const maxNamesShown = 10;
 
 /** @param renewed with their previous certificates */
-function suggestNextSteps({ terminal, flag }: Context, renewed: readonly ManagedCertificate[], newKey: boolean): void {
+function suggestNextSteps({ terminal }: Context, renewed: readonly ManagedCertificate[], newKey: boolean): void {
   const copied = renewed
     .filter(({ artifact }) => [kitsFolder, issuedFolder('')].some((folder) => artifact.path.startsWith(`${folder}/`)))
     .map(({ name }) => name)
@@ -92,7 +93,7 @@ function suggestNextSteps({ terminal, flag }: Context, renewed: readonly Managed
   if (newKey && renewed.some(({ standing }) => standing !== 'revoked' && standing !== 'expired'))
     terminal.next(
       'the old keys still work; once they are unused, revoke their certificates, whose serials cert list shows',
-      `quorate cert revoke SERIAL --reason superseded${flag}`,
+      command('cert revoke SERIAL --reason superseded'),
     );
 }
 

@@ -22,6 +22,7 @@ import {
   selectLedgerEntries,
   updateCrl,
 } from '../../../certificates/revoking.js';
+import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -69,11 +70,11 @@ function consequences(entries: readonly LedgerEntry[], plan: Plan): string[] {
     ...users.map(({ name, key }) =>
       key === 'elsewhere'
         ? `to get a new certificate, ${name} has to send a new request: quorate user request ${name}`
-        : `to issue a new certificate to ${name}: quorate cert renew ${name} --new-key`,
+        : `to issue a new certificate to ${name}: ${command('cert renew', name, '--new-key')}`,
     ),
     ...members.map(
       ({ name }) =>
-        `the other members reject ${name} until it has a new certificate: quorate cert renew ${name} --new-key`,
+        `the other members reject ${name} until it has a new certificate: ${command('cert renew', name, '--new-key')}`,
     ),
   ];
 }
@@ -156,12 +157,12 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   for (const line of await describeCrlDistribution(plan, dir, { listed, delivered })) terminal.say(line);
   for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
   for (const entry of spared)
-    terminal.say(`note: ${title(entry)}, is for the same key and stays valid: quorate cert revoke ${entry.serial}`);
+    terminal.say(`note: ${title(entry)}, is for the same key and stays valid: ${command('cert revoke', entry.serial)}`);
 }
 
 /** @throws WizardError `usage` */
 function parseDays({ days, renew }: Options<'cert crl'>): number | undefined {
-  const hint = 'quorate cert crl --renew --days 30';
+  const hint = command('cert crl --renew --days 30');
   if (days !== undefined && renew !== true) throw usageError('--days needs --renew', hint);
   const finding = validateNumberFlag('--days', days, 1, leafDaysMax);
   if (finding !== undefined) throw usageError(finding.what, hint);
@@ -181,7 +182,7 @@ function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
     ['issued', list.thisUpdate ?? 'unknown'],
     ['expires', `${list.nextUpdate ?? 'unknown'}${overdue ? ' (expired)' : ''}`],
     ['revoked', String(revoked)],
-    ['state', list.pending ? 'outdated: quorate cert crl --renew' : 'up to date'],
+    ['state', list.pending ? `outdated: ${command('cert crl --renew')}` : 'up to date'],
     ...copies.map(({ member, path, state }) => [member, `${path} ${state}`]),
   ];
 }

@@ -1,5 +1,6 @@
 import { syncPortalRecords } from '../../../access/records/administration.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -59,13 +60,13 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
   if (!over) {
-    const finish = `quorate cert rotate-ca --finish${context.flag}`;
+    const finish = command('cert rotate-ca --finish');
     terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
     if (terminal.isOnScreen) terminal.next('then reject certificates of the old CA', finish);
     else terminal.say(`then run ${finish}, after which certificates of the old CA are rejected`);
     return exitCodes.pending;
   }
-  if (hadNewKeys) for (const line of afterLeakLines(context)) terminal.say(line);
+  if (hadNewKeys) for (const line of afterLeakLines()) terminal.say(line);
   return exitCodes.done;
 }
 
@@ -75,7 +76,7 @@ const stateJson = async (dir: string) => ({
 });
 
 async function showStatus(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<ExitCode> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const state = await stateJson(dir);
   const { stage, newKeys = false } = state;
   const lockouts = stage === 'leaves-replaced' ? await findLockouts(plan, context) : undefined;
@@ -84,10 +85,10 @@ async function showStatus(context: Context, given: Options<'cert rotate-ca'>, pl
     return exitCodes.done;
   }
   terminal.result(words[stage]);
-  if (stage === 'both-trusted') terminal.say(`to continue, run quorate cert rotate-ca${flag}`);
+  if (stage === 'both-trusted') terminal.say(`to continue, run ${command('cert rotate-ca')}`);
   if (stage !== 'none') terminal.say("a rotation can't be cancelled: to use another CA, finish it, then rotate again");
   if (newKeys)
-    terminal.say(`all keys are being replaced (--new-keys); quorate cert rotate-ca${flag} shows what is left to do`);
+    terminal.say(`all keys are being replaced (--new-keys); ${command('cert rotate-ca')} shows what is left to do`);
   if (lockouts !== undefined) for (const line of lockoutLines(lockouts)) terminal.say(line);
   return exitCodes.done;
 }

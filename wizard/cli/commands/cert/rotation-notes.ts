@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { isFolder } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { ledgerEntryName } from '../../../certificates/find.js';
 import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/renew/held.js';
+import { command } from '../../../errors/hints.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { findUnreplacedCertificates } from '../../../operations/rotation/old-certificates.js';
 import { apiServerUser } from '../../../plan/applications.js';
@@ -18,7 +18,7 @@ import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../ki
 
 // What `cert rotate-ca` tells the operator about clients.
 
-type Place = Pick<Context, 'dir' | 'flag' | 'now'>;
+type Place = Pick<Context, 'dir' | 'now'>;
 
 /** The maximum number of entries printed. */
 const shownMax = 10;
@@ -40,8 +40,7 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
       ),
     ),
   ];
-  const reissue =
-    'issue these certificates again if they are still used (quorate cert renew does it for those in issued/)';
+  const reissue = `issue these certificates again if they are still used (${command('cert renew')} does it for those in issued/)`;
   const oldKits =
     (await serverCaFolder(dir)) === pkiFolder
       ? 'the members already use the new CA: clients cannot connect until they have the new ca.crt'
@@ -102,7 +101,7 @@ export interface Lockouts {
   readonly unknown: readonly string[];
 }
 
-export async function findLockouts(plan: Plan, { dir, flag, now }: Place): Promise<Lockouts> {
+export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Lockouts> {
   const held = await readManagedCertificates(plan, dir, now());
   const certificates = (await findUnreplacedCertificates(plan, dir, now())).map((entry) => {
     const file = held.find(({ certificate }) => certificate?.serial === entry.serial);
@@ -111,14 +110,14 @@ export async function findLockouts(plan: Plan, { dir, flag, now }: Place): Promi
       reason: `${entry.profile} certificate ${entry.serial} of the old CA`,
       remedy:
         file === undefined
-          ? `issue it again, or if it is no longer used: quorate cert revoke ${entry.serial}${flag}`
-          : `quorate cert renew ${quoteShellIfNeeded(file.name)}${flag}`,
+          ? `issue it again, or if it is no longer used: ${command('cert revoke', entry.serial)}`
+          : command('cert renew', file.name),
     };
   });
   const apiServers = (await outdatedControlPlaneHosts(plan, dir)).map((name) => ({
     name,
     reason: 'its API server lacks the new files',
-    remedy: `quorate kubeadm --yes${flag}`,
+    remedy: command('kubeadm --yes'),
   }));
   const portal = await portalLockouts(plan, dir, now(), pkiFolder);
   return {
@@ -142,7 +141,7 @@ export function lockoutLines({ clients, unknown }: Lockouts): string[] {
 }
 
 /** The remaining manual steps once the leaked keys are rejected. */
-export const afterLeakLines = ({ flag }: Place): string[] => [
+export const afterLeakLines = (): string[] => [
   'the leaked keys are rejected; clients should replace ca.crt once more, so that they stop trusting servers of the leaked CA',
-  `check for users and roles that were created with the leaked keys: quorate access plan --prune${flag}`,
+  `check for users and roles that were created with the leaked keys: ${command('access plan --prune')}`,
 ];

@@ -32,8 +32,8 @@ import { reportFindingTotals } from './lint.js';
 
 /** `quorate cert verify`: exit code 1 for errors. */
 export async function certVerifyCommand(context: Context, given: Options<'cert verify'>): Promise<ExitCode> {
-  const { terminal, dir, flag, now } = context;
-  const options = { dir, flag, now: now() };
+  const { terminal, dir, now } = context;
+  const options = { dir, now: now() };
   const paths = given.paths ?? [];
   const live = given.live === true || given.endpoint !== undefined;
   if (given.live === true && paths.length === 0) await requirePlanFile(context);

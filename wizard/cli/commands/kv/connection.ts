@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient } from '#cluster';
-import { quoteShellIfNeeded } from '#templates';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { connectAs } from '../../../store/client.js';
@@ -31,7 +31,7 @@ export async function withKvClient<Result>(
     return await work(client);
   } catch (error) {
     if (user === undefined || !(error instanceof ClusterError) || error.code !== 'permission-denied') throw error;
-    const hint = `this was tried as ${user}: --as NAME connects as another user, quorate access matrix shows who may do what`;
+    const hint = `this was tried as ${user}: --as NAME connects as another user, ${command('access matrix')} shows who may do what`;
     throw new ClusterError(error.code, error.message, error.details, { cause: error, hint });
   } finally {
     client.close();
@@ -44,7 +44,7 @@ async function connect(context: Context, given: KvOptions): Promise<Connection> 
     const hint = '--as is for a user of the plan in DIR; --cert and --key, or --user, are for other clusters';
     throw usageError('--as and --endpoints exclude each other', hint);
   }
-  const isOfDir = as !== undefined || context.flag !== '';
+  const isOfDir = as !== undefined || context.hasDirOption;
   const { settings, environment } = isOfDir ? { settings: given, ...context } : withVariables(context, given);
   if (parseEndpointsOption(settings).length === 0) return connectToPlan(context, await readPlan(context), as);
   const { client } = await openStore({ ...context, environment }, settings);
@@ -78,7 +78,7 @@ async function connectToPlan(context: Context, plan: Plan, as: string | undefine
     throw new WizardError('no-such-user', `the plan has no user ${JSON.stringify(user)}`, { hint });
   }
   const client = await connectAs(user, plan, context.dir).catch((cause: Error) => {
-    const hint = `quorate apply --dir ${quoteShellIfNeeded(context.dir)} creates missing certificates; --as NAME connects as another user`;
+    const hint = `${command('apply')} creates missing certificates; --as NAME connects as another user`;
     const what = `the client kit of ${user} cannot be used: ${cause.message}`;
     throw new WizardError('files-refused', what, { cause, hint });
   });

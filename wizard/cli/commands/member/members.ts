@@ -1,5 +1,6 @@
 import { formatHexId } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import type { MembershipOptions } from '../../../operations/members/add.js';
 import { addMember, deployMembershipChange, type JoinOutcome } from '../../../operations/members/add.js';
@@ -91,7 +92,7 @@ async function concludeAdding(
   added: JoinOutcome,
   isReplaced = false,
 ): Promise<ExitCode> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   if (given.json === true) terminal.json({ name, state: added });
   const plan = await readPlan(context);
   await warnOfTimerObstacles(context, plan, [name]);
@@ -101,7 +102,7 @@ async function concludeAdding(
   if (member !== undefined && given.json !== true)
     terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced));
   const address = String(given.address ?? member?.host);
-  terminal.say(`then, to promote it to a voter: quorate member add ${name} ${address}${flag}`);
+  terminal.say(`then, to promote it to a voter: ${command('member add', name, address)}`);
   return exitCodes.pending;
 }
 
@@ -159,11 +160,11 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
 /** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */
 async function agreeToNewCluster({ terminal }: Context, given: Options<'member replace'>): Promise<void> {
   if (given.forceNewCluster === true) return;
-  const words = [given.name, given.address].filter((word) => word !== undefined).join(' ');
+  const words = [given.name, given.address].filter((word) => word !== undefined);
   if (!terminal.interactive)
     throw usageError(
       'a new cluster would lack writes that only the lost members had: confirm with --force-new-cluster',
-      `quorate member replace ${words} --yes --force-new-cluster; or quorate snapshot restore, if a backup has newer data`,
+      `${command('member replace', ...words, '--yes', '--force-new-cluster')}; or ${command('snapshot restore')}, if a backup has newer data`,
     );
   if (!(await confirmChange('Take these steps? Writes that only the lost members had are lost.')))
     throw new WizardError('cancelled', 'cancelled: nothing was changed');

@@ -1,6 +1,7 @@
 import { currentUsername } from '#pki';
 import { adminLinkMinutes, createAdminLink } from '../../../access/records/admin-links.js';
 import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../access/records/synchronize.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalUrl } from '../../../plan/plan.js';
 import type { Context } from '../command.js';
@@ -8,10 +9,10 @@ import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 export async function portalAdminCommand(context: Context, given: Options<'portal admin'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const plan = await readPlan(context);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
-    throw usageError('the cluster has no portal yet', `quorate portal${flag} starts one`);
+    throw usageError('the cluster has no portal yet', `${command('portal')} starts one`);
   await synchronizeHistory(plan, dir);
   const token = await withPortalRecords(plan, dir, (_records, store) =>
     createAdminLink(store, currentUsername(), context.now()),

@@ -2,11 +2,11 @@
 
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireRole } from '../../../operations/roles.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
@@ -25,17 +25,17 @@ async function readPending({ dir, now }: Context, plan: Plan) {
 }
 
 /** @throws WizardError `answer-refused` */
-function waitingOf(pending: readonly InvitationWithId[], name: string, flag: string): InvitationWithId {
+function waitingOf(pending: readonly InvitationWithId[], name: string): InvitationWithId {
   const own = pending.filter((each) => each.name === name && each.state === 'waiting');
   const found = own.find(({ key }) => key !== undefined) ?? own[0];
   if (found !== undefined) return found;
-  const hint = `quorate access requests${flag} lists pending requests; to approve a CSR, specify its file name`;
+  const hint = `${command('access requests')} lists pending requests; to approve a CSR, specify its file name`;
   throw new WizardError('answer-refused', `no request or key of ${quoteValue(name)} waits for approval`, { hint });
 }
 
 /** `quorate access requests` */
 export async function listAccessRequests(context: Context, given: Options<'access requests'>): Promise<void> {
-  const { terminal, flag } = context;
+  const { terminal } = context;
   const plan = await readPlan(context);
   const waiting = (await readPending(context, plan)).pending.filter(({ state }) => state === 'waiting').toReversed();
   const rows = waiting.map(({ name, request, key, deviceName, at }) => ({
@@ -64,7 +64,7 @@ export async function listAccessRequests(context: Context, given: Options<'acces
       reason ?? '(invited)',
     ]),
   ]);
-  terminal.say(`to answer: quorate user approve NAME${flag}, or quorate user reject NAME${flag}`);
+  terminal.say(`to answer: ${command('user approve NAME')}, or ${command('user reject NAME')}`);
 }
 
 /** `quorate user approve`, for an access request or the key of a user who was invited with `--approve`. */
@@ -73,18 +73,18 @@ export async function approvePendingRequest(
   plan: Plan,
   given: Options<'user approve'>,
 ): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const name = given.file;
   const typedUntil = parseUntilOption(given, context.now());
   const { pending, desk } = await readPending(context, plan);
-  const waiting = waitingOf(pending, name, flag);
+  const waiting = waitingOf(pending, name);
   const { request, key } = waiting;
   const until = typedUntil ?? request?.until;
   const [role, ...more] = given.role ?? [];
   if (more.length > 0 || (request === undefined && until !== undefined))
     throw usageError(
       'an approval grants only one role, and --until applies only to access requests',
-      `quorate user grant ${quoteShellIfNeeded(name)} ROLE${flag} grants more roles`,
+      `${command('user grant', name, 'ROLE')} grants more roles`,
     );
   if (role !== undefined && role !== rootUserAndRole) requireRole(plan, role);
   const roles =
@@ -115,25 +115,25 @@ export async function approvePendingRequest(
 
 /** `quorate user reject` */
 export async function rejectAccessRequest(context: Context, given: Options<'user reject'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const plan = await readPlan(context);
   const { pending, desk } = await readPending(context, plan);
-  const waiting = waitingOf(pending, given.name, flag);
+  const waiting = waitingOf(pending, given.name);
   await withDecisionContext(plan, dir, desk, (at) => withdrawInvitation(at, waiting, given.reason));
   terminal.done(`rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}`);
 }
 
 /** `quorate invite --withdraw` */
 export async function withdrawInvitations(context: Context, given: Options<'invite'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const { name, role, from, until } = given;
   if (name === undefined || (role ?? from ?? until) !== undefined)
-    throw usageError('--withdraw takes only a name', 'quorate invite NAME --withdraw');
+    throw usageError('--withdraw takes only a name', [{ command: ['invite', 'NAME', '--withdraw'] }]);
   const plan = await readPlan(context);
   const { pending, desk } = await readPending(context, plan);
   const own = pending.filter((each) => each.name === name && each.method === undefined);
   if (own.length === 0) {
-    const hint = `if it was used: quorate device list${flag} shows by which device, and quorate device revoke ends its access`;
+    const hint = `if it was used: ${command('device list')} shows by which device, and ${command('device revoke')} ends its access`;
     throw new WizardError('answer-refused', `${quoteValue(name)} has no open invitation`, { hint });
   }
   await withDecisionContext(plan, dir, desk, async (at) => {
@@ -141,6 +141,6 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
   });
   if (given.json === true) return terminal.json({ name, withdrawn: own.length });
   terminal.say(
-    `withdrew ${pluralize(own.length, 'invitation')}; ${name} is still a user: quorate user remove ${quoteShellIfNeeded(name)}${flag}`,
+    `withdrew ${pluralize(own.length, 'invitation')}; ${name} is still a user: ${command('user remove', name)}`,
   );
 }

@@ -4,6 +4,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { revokeDevice } from '../../../operations/users/revoke.js';
 import { readPortalEndpoint } from '../../../portal/contact.js';
@@ -64,11 +65,7 @@ export async function deviceListCommand(context: Context, given: Options<'device
 }
 
 /** @throws WizardError `no-such-certificate`, `usage` unless exactly one matches */
-function chooseDevice(
-  devices: readonly Device[],
-  { device: wanted, user }: Options<'device revoke'>,
-  flag: string,
-): Device {
+function chooseDevice(devices: readonly Device[], { device: wanted, user }: Options<'device revoke'>): Device {
   const id = wanted.replaceAll(' ', '').toLowerCase();
   const own = devices.filter((each) => user === undefined || each.user === user);
   // Users choose device names, so ids take precedence: a name must not shadow another device's id.
@@ -78,7 +75,7 @@ function chooseDevice(
   const [found, ...more] = active.length > 0 ? active : matching.slice(0, 1);
   if (found === undefined)
     throw new WizardError('no-such-certificate', `there is no device ${quoteValue(wanted)}`, {
-      hint: `quorate device list${flag} shows them`,
+      hint: `${command('device list')} shows them`,
     });
   if (more.length > 0)
     throw usageError(
@@ -89,9 +86,9 @@ function chooseDevice(
 }
 
 export async function deviceRevokeCommand(context: Context, given: Options<'device revoke'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const plan = await readPlan(context);
-  const device = chooseDevice((await synchronizePortal(plan, dir, context.now())).devices, given, flag);
+  const device = chooseDevice((await synchronizePortal(plan, dir, context.now())).devices, given);
   await requireConfirmation(
     context,
     given,
@@ -99,7 +96,7 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
     'nothing was revoked',
   );
   const revoked = await revokeDevice({ ...createPlanEditOptions(context), plan }, device, given.reason);
-  if (!revoked.complete) terminal.warn(portalUnreachableWarning(flag));
+  if (!revoked.complete) terminal.warn(portalUnreachableWarning(context.flag));
   if (given.json === true) return terminal.json({ user: device.user, device: device.id, revoked: revoked.result });
   terminal.done(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);

@@ -1,6 +1,7 @@
 // A portal on a host undoes changes to the roles of groups until it has received them.
 
 import { isPortalRunning } from '../../../access/records/synchronize.js';
+import { command } from '../../../errors/hints.js';
 import type { Plan } from '../../../plan/plan.js';
 import { waitForPortal } from '../../../portal/background.js';
 import { rollOut } from '../../../rollout/rollout.js';
@@ -16,7 +17,7 @@ export type GroupRolesUpload = 'uploaded' | 'skipped' | 'failed';
  * @param isOutdated whether the portal has reported other settings. If it does not respond, its host is inspected.
  */
 export async function uploadGroupRoles(context: Context, plan: Plan, isOutdated: boolean): Promise<GroupRolesUpload> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const workspace = openWorkspace(context, plan);
   const member = plan.members.find(({ name }) => name === plan.portal?.member);
   if (member === undefined || !(await workspace.runtime.driver.isManaged(dir))) return 'skipped';
@@ -27,10 +28,10 @@ export async function uploadGroupRoles(context: Context, plan: Plan, isOutdated:
     if (!phases.flat().some(({ kind }) => kind === 'upload')) return 'skipped';
   } catch (error) {
     warnOfPortalError(context)(error);
-    terminal.warn(`the portal may have outdated roles of groups; once its host can be updated: quorate apply${flag}`);
+    terminal.warn(`the portal may have outdated roles of groups; once its host can be updated: ${command('apply')}`);
     return 'failed';
   }
   terminal.done(`uploaded the roles of groups to the portal on ${member.name}`);
-  if (!(await waitForPortal(plan, context))) terminal.warn(`the portal does not respond: quorate doctor${flag}`);
+  if (!(await waitForPortal(plan, context))) terminal.warn(`the portal does not respond: ${command('doctor')}`);
   return 'uploaded';
 }

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
-import { quoteShellIfNeeded } from '#templates';
 import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning, synchronizePortal } from '../../../access/records/synchronize.js';
+import { command, renderCommand } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { startPortalWords } from '../../../operations/service-findings.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
@@ -44,7 +44,7 @@ async function inviteesOf(context: Context, given: Options<'invite'>, now: Date)
   if (from === undefined && name !== undefined) return [{ name, ...defaults }];
   throw usageError(
     'name one user, or a file with several',
-    'quorate invite NAME --role ROLE, or quorate invite --from people.csv',
+    `${command('invite NAME --role ROLE')}, or ${command('invite --from people.csv')}`,
   );
 }
 
@@ -64,7 +64,7 @@ async function withChosenRole(plan: Plan, { dir, now }: Context, invitee: Invite
 
 export async function inviteCommand(context: Context, given: Options<'invite'>): Promise<void> {
   if (given.withdraw === true) return withdrawInvitations(context, given);
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const lifeMs = parseLinkLifetime(given.for);
   const named = await inviteesOf(context, given, context.now());
   await requirePlanFile(context);
@@ -95,10 +95,10 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const isRunning = hasPortalAnswered || (await isPortalRunning(plan, context));
   if (!isRunning)
     terminal.warn(
-      `links do not work yet, because the portal must be running: quorate ${startPortalWords(portal).join(' ')}${flag}`,
+      `links do not work yet, because the portal must be running: ${renderCommand(startPortalWords(portal))}`,
     );
-  if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user', flag));
-  if (!complete) terminal.warn(portalUnreachableWarning(flag));
+  if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
+  if (!complete) terminal.warn(portalUnreachableWarning(context.flag));
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const common = { ends: ends.toISOString(), approve, fingerprint: contact.fingerprint, authIsOn };
   const results = invited.map((each) => ({
@@ -128,7 +128,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     (each) => each.devices.length > 0 && invitees.some((user) => user.name === each.name && user.roles.length > 0),
   ))
     terminal.warn(
-      `${name} is a user already, and these devices have the same roles: ${devices.map(quoteIfNeeded).join(', ')}. If this is another person: quorate user remove ${quoteShellIfNeeded(name)}${flag}, and invite them again`,
+      `${name} is a user already, and these devices have the same roles: ${devices.map(quoteIfNeeded).join(', ')}. If this is another person: ${command('user remove', name)}, and invite them again`,
     );
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);
   if (replaced.length > 0) terminal.say(`the earlier link no longer works for: ${replaced.join(', ')}`);

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { journalFolderIn } from '../../../access/records/journal.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalPlacementAdvice } from '../../../operations/portal-placement.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -12,7 +13,7 @@ import { type Options, resolveOptionalPath } from '../options.js';
 
 /** `quorate portal`: runs until it receives a signal. */
 export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {
-  const { terminal, flag, now } = context;
+  const { terminal, now } = context;
   if (given.detach === true) return detach(context, given);
   const prepared = given.prepare === true || given.folder === undefined ? await prepare(context, given) : undefined;
   const ownFolder = join(context.dir, portalFolder(prepared?.plan.portal?.member));
@@ -31,7 +32,7 @@ export async function runPortalCommand(context: Context, given: Options<'portal'
   const stop = await servePortal(opened);
   const { url } = opened.files.contact;
   if (prepared?.isMisplaced) terminal.say(`listening on this machine; ${url} works only if it is forwarded here`);
-  else terminal.say(`${url} is open; to invite a user: quorate invite NAME --role ROLE${flag}`);
+  else terminal.say(`${url} is open; to invite a user: ${command('invite NAME --role ROLE')}`);
   await untilAborted(signal);
   stop();
   await opened.close();
@@ -44,7 +45,7 @@ async function prepare(context: Context, given: Options<'portal'>): Promise<{ pl
   const { addPortal } = await import('../../../portal/invite.js');
   const { createPlanEditOptions } = await import('../apply.js');
   const plan = await addPortal(createPlanEditOptions(context), { host: given.host });
-  const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan, context.flag);
+  const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan);
   if (advice !== undefined) context.terminal.warn(advice);
   return { plan, isMisplaced: advice !== undefined };
 }
@@ -54,10 +55,7 @@ async function detach(context: Context, given: Options<'portal'>): Promise<void>
     throw usageError('--detach excludes --prepare and --folder');
   const { plan } = await prepare(context, given);
   if (plan.portal === undefined || plan.portal.member !== undefined)
-    throw usageError(
-      `the portal runs on the host of ${plan.portal?.member}`,
-      `quorate deploy${context.flag} starts it`,
-    );
+    throw usageError(`the portal runs on the host of ${plan.portal?.member}`, `${command('deploy')} starts it`);
   await (await import('./start.js')).startPortal(context, plan, plan.portal);
-  context.terminal.next('to stop it, and any members on this machine', `quorate down${context.flag}`);
+  context.terminal.next('to stop it, and any members on this machine', command('down'));
 }

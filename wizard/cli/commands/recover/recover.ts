@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { chooseBackup, removeDecryptedBackup } from '../../../operations/recovery/backup.js';
 import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
@@ -31,7 +32,7 @@ export async function recoverCommand(context: Context, given: Options<'recover'>
   if ((given.backup ?? given.replace ?? given.drop) !== undefined && !(await runtimeFor(plan).driver.isManaged(dir)))
     throw usageError(
       'Quorate has not started these members, so it can only repair a full store',
-      'quorate snapshot restore FILE creates their data',
+      `${command('snapshot restore FILE')} creates their data`,
     );
   const repairs = await recoverWithReview(context, given, plan, {
     replacements: await readReplacements(context, plan, given),
@@ -108,7 +109,7 @@ async function printAddressChanges(context: Context, before: Plan, plan: Plan): 
     members.find(({ name }) => name === portal?.member)?.host;
   if (portalHost(plan) !== portalHost(before))
     context.terminal.warn(
-      `the portal has moved to ${portalHost(plan)}: check portal.host in the plan, then run quorate deploy${context.flag}`,
+      `the portal has moved to ${portalHost(plan)}: check portal.host in the plan, then run ${command('deploy')}`,
     );
 }
 
@@ -117,6 +118,6 @@ const isStoreFull = (error: unknown): boolean => error instanceof ClusterError &
 function explainQuota(error: unknown): never {
   if (!isStoreFull(error)) throw error;
   throw new WizardError('unhealthy', 'the current values alone fill the quota of the store', {
-    hint: 'delete keys, or raise cluster.settings.quota-backend-bytes in the plan and deploy it; then run quorate recover again',
+    hint: `delete keys, or raise cluster.settings.quota-backend-bytes in the plan and deploy it; then run ${command('recover')} again`,
   });
 }

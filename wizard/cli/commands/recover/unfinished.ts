@@ -1,3 +1,4 @@
+import { command } from '../../../errors/hints.js';
 import { findUnfinishedRecovery } from '../../../operations/recovery/unfinished.js';
 import type { Plan } from '../../../plan/plan.js';
 import type { Context } from '../command.js';
@@ -8,5 +9,5 @@ export async function warnOfUnfinishedRecovery(
   absent?: readonly string[],
 ): Promise<void> {
   const what = await findUnfinishedRecovery(plan, context, absent);
-  if (what !== undefined) context.terminal.warn(`${what}; to repair it: quorate recover${context.flag}`);
+  if (what !== undefined) context.terminal.warn(`${what}; to repair it: ${command('recover')}`);
 }

@@ -9,6 +9,7 @@ import {
 } from '../../../access/rights.js';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
+import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
@@ -56,9 +57,8 @@ async function change(
 
 export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
   await change(context, given, addRole);
-  const [role, { flag }] = [quoteShellIfNeeded(given.name), context];
-  context.terminal.next('to give it to a new user', `quorate user add NAME --role ${role}${flag}`);
-  context.terminal.next('to an existing one', `quorate user grant NAME ${role}${flag}`);
+  context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
+  context.terminal.next('to an existing one', command('user grant NAME', given.name));
 }
 
 export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<void> {
@@ -87,7 +87,7 @@ function storeState(planned: EffectivePermissions | undefined, stored: Effective
 const maxUsersShown = 5;
 
 export async function roleListCommand(context: Context, given: Options<'role list'>): Promise<void> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   const plan = await readPlan(context);
   const declared = toUsersAndRoles(plan.access, context.now());
   const live = await readLiveAccess(plan, dir, signal);
@@ -119,5 +119,5 @@ export async function roleListCommand(context: Context, given: Options<'role lis
     ]),
   ]);
   if (roles.some(({ store }) => ['missing', 'differs'].includes(store)))
-    terminal.say(`quorate access plan${flag} shows the differences`);
+    terminal.say(`${command('access plan')} shows the differences`);
 }

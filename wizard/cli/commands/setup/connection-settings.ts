@@ -5,6 +5,7 @@ import { pathExists, readCertificate } from '#pki';
 import { corednsSettings, patroniSettings, traefikSettings } from '#templates';
 import { issueAdHocCertificate } from '../../../certificates/issue-one.js';
 import { parseIssueArguments } from '../../../certificates/single-request.js';
+import { command } from '../../../errors/hints.js';
 import { controlPlaneConfiguration } from '../../../operations/control-plane.js';
 import { type ApplicationName, applicationOf, applications } from '../../../plan/applications.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
@@ -55,17 +56,13 @@ function settingsOf(name: ApplicationName, plan: Plan, dir: string): { readonly 
   }
 }
 
-async function printApplicationSettings(
-  { terminal, dir, flag }: Context,
-  plan: Plan,
-  name: ApplicationName,
-): Promise<void> {
+async function printApplicationSettings({ terminal, dir }: Context, plan: Plan, name: ApplicationName): Promise<void> {
   const { title, user, usesGateway } = applications[name];
   const { file, text } = settingsOf(name, plan, dir);
   terminal.heading(`Connect ${title}, in ${file}`);
   terminal.snippet(text.trimEnd().split('\n'));
   if (name === 'kubernetes')
-    terminal.next('save these settings, and see how to copy the certificates', `quorate kubeadm${flag} > kubeadm.yaml`);
+    terminal.next('save these settings, and see how to copy the certificates', `${command('kubeadm')} > kubeadm.yaml`);
   if (!usesGateway) return;
   terminal.say(`PASSWORD is in ${join(dir, kitFiles(user).password)}`);
   if (name === 'patroni')
@@ -73,7 +70,7 @@ async function printApplicationSettings(
       'these settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up (see docs/applications.md)',
     );
   if (!(await pathExists(join(dir, gatewayFile(user, '.crt')))))
-    terminal.next('create that certificate', `quorate cert issue ${gatewayProfile} ${gatewayName(user)}${flag}`);
+    terminal.next('create that certificate', command('cert issue', gatewayProfile, gatewayName(user)));
 }
 
 export async function printConnectionSettings(context: Context, plan: Plan): Promise<void> {

@@ -6,6 +6,7 @@ import { publicMode, writeNewFile } from '#pki';
 import { computePendingSteps } from '../../../apply/apply.js';
 import { fitPlanToCa } from '../../../certificates/ca.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import type { Plan } from '../../../plan/plan.js';
 import { printPlan } from '../../../plan/print.js';
 import { planFile } from '../../../workspace/layout.js';
@@ -18,12 +19,12 @@ import { findPlan } from '../plan-file.js';
 /** @param answers what it differs from */
 export function planDiffers(dir: string, answers: string): WizardError {
   const path = join(dir, planFile);
-  const hint = `choose another --dir; to change this cluster, edit ${path} and run quorate apply`;
+  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}`;
   return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
 }
 
-export const nothingWritten = ({ flag }: Context): WizardError =>
-  new WizardError('cancelled', 'cancelled: nothing was written', { hint: `quorate init${flag} asks again` });
+export const nothingWritten = (): WizardError =>
+  new WizardError('cancelled', 'cancelled: nothing was written', { hint: `${command('init')} asks again` });
 
 /** `--dry-run` */
 export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {

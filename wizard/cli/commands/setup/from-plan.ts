@@ -50,7 +50,7 @@ async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promis
   if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await passphrases.forNew();
   if (!isNew) terminal.say(stepSummary(steps));
   const start = runsLocally(plan) ? ' and start it' : '';
-  if (!(await confirm(`${isNew ? 'Create it in' : 'Apply this to'} ${dir}${start}?`))) throw nothingWritten(context);
+  if (!(await confirm(`${isNew ? 'Create it in' : 'Apply this to'} ${dir}${start}?`))) throw nothingWritten();
 }
 
 /** Scripts get the example commands on stdout, whatever the plan's application is. */

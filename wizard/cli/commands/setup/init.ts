@@ -1,4 +1,5 @@
 import type { ExitCode, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import type { Plan } from '../../../plan/plan.js';
 import type { Context } from '../command.js';
@@ -6,12 +7,12 @@ import type { Options } from '../options.js';
 import { findPlan } from '../plan-file.js';
 
 /** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
-function unattended({ dir, flag }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
+function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
   const what =
     existing === undefined ? 'accepts the defaults: three members on this machine' : `applies the plan in ${dir}`;
   return usageError(
     'there is no terminal to ask on, so nothing was changed',
-    hasAnswers ? 'add --yes' : `quorate init --yes${flag} ${what}`,
+    hasAnswers ? 'add --yes' : `${command('init --yes')} ${what}`,
   );
 }
 

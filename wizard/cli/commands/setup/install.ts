@@ -4,6 +4,7 @@ import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import type { Finding } from '../../../errors/finding.js';
+import { command } from '../../../errors/hints.js';
 import { firstExpiryDay, scheduleRenewal } from '../../../operations/upkeep/renewal.js';
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../../../operations/upkeep/timer.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
@@ -19,18 +20,13 @@ import { attempt } from './run-task.js';
 export const releaseWords = (release: ReleaseOptions): readonly string[] =>
   Object.entries(release).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
 
-export function printInstallInstructions(
-  { terminal, dir, flag }: Context,
-  plan: Plan,
-  release: ReleaseOptions = {},
-): void {
-  const { intro, lines } = installInstructions(plan, dir, flag, releaseWords(release));
+export function printInstallInstructions({ terminal, dir }: Context, plan: Plan, release: ReleaseOptions = {}): void {
+  const { intro, lines } = installInstructions(plan, dir, releaseWords(release));
   terminal.say(intro);
   terminal.snippet(lines.map((line) => terminal.typed(line)));
 }
 
-const suggestInvitation = ({ terminal, flag }: Context): void =>
-  terminal.next('invite a colleague', `quorate invite NAME${flag}`);
+const suggestInvitation = ({ terminal }: Context): void => terminal.next('invite a colleague', command('invite NAME'));
 
 export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
   const { startLocalCluster } = await import('../up.js');
@@ -38,12 +34,12 @@ export async function startOnThisMachine(context: Context, plan: Plan): Promise<
   await printConnectionSettings(context, plan);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);
-  context.terminal.next('stop it', `quorate down${context.flag}`);
+  context.terminal.next('stop it', command('down'));
 }
 
 /** Claims automatic renewal only after the timer has run. */
 export async function setUpRenewal(context: Context, plan: Plan): Promise<void> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   terminal.progress('setting up automatic renewal');
   const obstacles = await scheduleRenewal(plan, context).catch((error: unknown): readonly Finding[] => {
     if (signal.aborted || !(error instanceof Error)) throw error;
@@ -52,10 +48,10 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
   if (obstacles.length > 0) {
     const day = await firstExpiryDay(plan, dir);
     terminal.warn(`certificates are not renewed automatically: ${obstacles.map(({ what }) => what).join('; ')}`);
-    terminal.say(`The first expires on ${day}. To renew them by hand, in the month before: quorate upkeep${flag}`);
+    terminal.say(`The first expires on ${day}. To renew them by hand, in the month before: ${command('upkeep')}`);
     terminal.next(
       `for automatic renewal, ${obstacles.map(({ hint }) => hint).join('; ')}; then run`,
-      `quorate upkeep --install${flag}`,
+      command('upkeep --install'),
     );
   } else if (timerStopsAtLogout()) {
     terminal.warn(
@@ -97,8 +93,8 @@ export async function installOnServers(
   const deploy = (): Promise<ExitCode> => context.run(['deploy', ...options]);
   // The plan does not record the release.
   const release = options.filter((word) => word !== '--yes').map(quoteShellIfNeeded);
-  const first = release.length === 0 ? '' : `quorate deploy ${release.join(' ')}${context.flag} && `;
-  const hint = `your answers are saved; to continue: ${first}quorate init${context.flag}`;
+  const first = release.length === 0 ? '' : `${command('deploy', ...release)} && `;
+  const hint = `your answers are saved; to continue: ${first}${command('init')}`;
   if (!asks) await deploy();
   try {
     while (asks && (await attempt(context, deploy)) === undefined)

@@ -26,9 +26,7 @@ async function decide(context: Context, given: Options<'init'>, asks: boolean): 
     await passphrases.forNew();
     return setup;
   } catch (error) {
-    throw signal.aborted || (error instanceof WizardError && error.code === 'cancelled')
-      ? nothingWritten(context)
-      : error;
+    throw signal.aborted || (error instanceof WizardError && error.code === 'cancelled') ? nothingWritten() : error;
   }
 }
 

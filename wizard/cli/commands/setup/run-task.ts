@@ -1,7 +1,7 @@
 // Turns a task of the wizard into a command, and runs it.
 
-import { quoteShellIfNeeded } from '#templates';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
+import { renderCommand } from '../../../errors/hints.js';
 import { currentSshPool } from '../../../runtime/ssh/ssh-pool.js';
 import { prompter } from '../../questions/ask.js';
 import { type Answer, backAnswer, type Question, withDefaultAnswer } from '../../questions/question.js';
@@ -26,8 +26,8 @@ export async function attempt<Result>(
 }
 
 /** Prints the equivalent command, so that the user can run it directly next time. */
-const sayCommand = ({ terminal, flag }: Context, words: readonly string[]): void =>
-  terminal.sayCommands(`quorate ${words.map(quoteShellIfNeeded).join(' ')}${flag}`);
+const sayCommand = ({ terminal }: Context, words: readonly string[]): void =>
+  terminal.sayCommands(renderCommand(words));
 
 const confirmation: Question = { kind: 'yes-no', id: 'run', message: 'Run it?', default: true };
 

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
 import {
@@ -22,7 +23,7 @@ import { findPlan, readPlan } from '../plan-file.js';
 import { sayRevision } from '../recover/review.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   const options = {
     file: resolve(given.file),
     skipHashCheck: given.skipHashCheck === true,
@@ -37,7 +38,7 @@ export async function snapshotRestoreCommand(context: Context, given: Options<'s
     sayRestored(terminal, given, await restoreMember(engine, layout, options));
     terminal.say(formatNotes[engine]);
     terminal.say(
-      'users and roles are those of the snapshot; once the cluster runs, quorate bootstrap applies the plan',
+      `users and roles are those of the snapshot; once the cluster runs, ${command('bootstrap')} applies the plan`,
     );
     return exitCodes.done;
   }
@@ -52,11 +53,11 @@ export async function snapshotRestoreCommand(context: Context, given: Options<'s
   const mayReplace = given.yes === true || terminal.interactive;
   if (mayReplace && (await runtimeFor(plan).driver.inPlace?.hasData(dir)))
     return replaceLocalData(context, given, plan, options);
-  sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, flag, now: context.now }));
+  sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, now: context.now }));
   const hasHosts = runtimeFor(plan).layout.kubeadmPki !== undefined || (await runtimeFor(plan).driver.isDeployed(dir));
   if (mayReplace && hasHosts)
     await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
-  else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}${flag}`);
+  else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}`);
   return exitCodes.done;
 }
 
@@ -110,7 +111,7 @@ function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, 
     if (json === true) terminal.json({ ...common, ...state, ...ids });
     terminal.done(summary(restored));
     if (!restored.authEnabled)
-      terminal.warn('auth is disabled in this snapshot; once the cluster runs, quorate bootstrap enables it');
+      terminal.warn(`auth is disabled in this snapshot; once the cluster runs, ${command('bootstrap')} enables it`);
   }
   sayRevision(terminal, result);
 }

@@ -1,6 +1,7 @@
 import { basename, join, resolve } from 'node:path';
 import { isFolder, PkiError, pathExists } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type AddedUser, addUsers, authDisabledWarning, notInStoreHint } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
@@ -24,12 +25,12 @@ export const createAddUserOptions = (context: Context) => ({
     printRevokedUsers(context, plan, revoked, 'earlier users with the same name'),
 });
 
-function warnOfAuth({ terminal, flag }: Context, { user, store }: AddedUser): void {
-  if (store.reached && !store.authIsOn) terminal.warn(authDisabledWarning(user.name, flag));
+function warnOfAuth({ terminal }: Context, { user, store }: AddedUser): void {
+  if (store.reached && !store.authIsOn) terminal.warn(authDisabledWarning(user.name));
 }
 
 export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const roles = rolesOf(given);
   const names = [...new Set(given.names)];
   const until = parseUntilOption(given, context.now());
@@ -62,7 +63,7 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   for (const [name, file] of packs)
     terminal.say(`${isAlone ? 'the user' : name} then runs: quorate user kit ${quoteShellIfNeeded(basename(file))}`);
   if (packs.size > 0) return;
-  terminal.next('to test it', `quorate user kit ${quoteShellIfNeeded(first.name)}${flag}`);
+  terminal.next('to test it', command('user kit', first.name));
   terminal.next('the client kit contains the private key: send it over a secure channel only');
   terminal.detail('to avoid sending a key, let users create it themselves: quorate user request');
 }
@@ -89,7 +90,7 @@ const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
   otherCertificates: others.map(({ serial }) => serial),
 });
 
-function sayAdded({ terminal, dir, flag }: Context, { user, plan, store, others }: AddedUser): void {
+function sayAdded({ terminal, dir }: Context, { user, plan, store, others }: AddedUser): void {
   terminal.summarize(
     store.reached
       ? `added ${user.name} as ${user.roles.join(', ')}, with this client kit:`
@@ -97,7 +98,7 @@ function sayAdded({ terminal, dir, flag }: Context, { user, plan, store, others 
   );
   terminal.snippet([join(dir, kitFolder(user.name))]);
   if (store.reached) store.done.forEach(terminal.detail);
-  else terminal.say(notInStoreHint(user.name, plan, flag, store.reason));
+  else terminal.say(notInStoreHint(user.name, plan, store.reason));
   for (const line of describeCertificatesOutsideKit(user.name, others)) terminal.say(line);
 }
 
@@ -112,7 +113,9 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file))))
     return approvePendingRequest(context, plan, given);
   if (given.until !== undefined)
-    throw usageError('--until is for access requests', 'after the approval: quorate user grant NAME ROLE --until DATE');
+    throw usageError('--until is for access requests', [
+      { text: 'after the approval', command: ['user', 'grant', 'NAME', 'ROLE', '--until', 'DATE'] },
+    ]);
   const roles = rolesOf(given);
   const csr = await readCsrFile(file);
   for (const line of describeCsr(csr)) terminal.say(line);

@@ -1,4 +1,5 @@
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { checkFingerprint } from '../../../operations/users/approve.js';
 import { confirm } from '../../questions/ask.js';
 import type { Context } from '../command.js';
@@ -25,7 +26,7 @@ export async function confirmRoleRequest(
 ): Promise<void> {
   if (fingerprint !== undefined)
     throw new WizardError('answer-refused', 'no key waits for approval, but a request for another role', {
-      hint: 'quorate access requests shows it; approve it without --fingerprint',
+      hint: `${command('access requests')} shows it; approve it without --fingerprint`,
     });
   if (yes === true || !terminal.interactive || (await confirm(question))) return;
   throw new WizardError('cancelled', 'cancelled: nothing was changed');

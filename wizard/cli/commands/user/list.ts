@@ -3,6 +3,7 @@ import { type RoleReport, roleRemarks, type UserReport } from '../../../access/d
 import { isAwaitingApproval, isPending } from '../../../access/records/decisions.js';
 import type { InvitationWithId, IssuedCertificate } from '../../../access/records/invitations.js';
 import { readPortalUsers } from '../../../access/records/synchronize.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
@@ -60,7 +61,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
   );
   if (waiting.length > 0)
     terminal.say(
-      `${pluralize(waiting.length, 'request waits', 'requests wait')} for approval: quorate access requests${context.flag}`,
+      `${pluralize(waiting.length, 'request waits', 'requests wait')} for approval: ${command('access requests')}`,
     );
 }
 

@@ -3,6 +3,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { formatKey } from '../../../access/words.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { certificatesIssuedTo, validUserCertificates } from '../../../operations/users/certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
@@ -29,7 +30,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   if (name === rootUserAndRole)
     throw usageError(
       "can't remove root: quorate signs in as this user",
-      'to revoke a certificate of root, use quorate cert revoke',
+      `to revoke a certificate of root, use ${command('cert revoke')}`,
     );
   // The name is part of a path that is moved.
   const finding = userNameRule(name);
@@ -54,7 +55,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     hasLedger && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, user, now).length > 0);
   if (removal.store === 'not-there' && !isDeclared && !(await wasIssued())) {
     const what = `there is no user ${name} in the plan, the ledger or the store`;
-    throw new WizardError('no-such-user', what, { hint: 'quorate user list shows all users' });
+    throw new WizardError('no-such-user', what, { hint: `${command('user list')} shows all users` });
   }
   const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
@@ -80,12 +81,12 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
     terminal.warn(`the access of ${name} has not ended: ${where}`);
-    const deliver = runtimeFor(plan).texts.deliver(dir, context.flag);
+    const deliver = runtimeFor(plan).texts.deliver(dir);
     const list =
       deliver === undefined
         ? 'start the members with --client-crl-file'
         : `${deliver} makes members read the list (etcd's --client-crl-file)`;
-    terminal.hint(`${list}; or enable auth: quorate bootstrap${context.flag}`);
+    terminal.hint(`${list}; or enable auth: ${command('bootstrap')}`);
   }
   if (typeof store === 'string') return;
   const hint = 'start the cluster, then run the same command again to continue';
@@ -95,7 +96,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
 const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): string =>
   watchesEnded
     ? `removed ${name} from the store; tokens are invalid, and watches are closed`
-    : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart the members one at a time${hasHosts ? ': quorate deploy --restart' : ''}`;
+    : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart the members one at a time${hasHosts ? `: ${command('deploy --restart')}` : ''}`;
 
 const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
   id: formatLeaseId(id),

@@ -2,6 +2,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireUser } from '../../../operations/users/add.js';
 import { verifyKeyPossession } from '../../../operations/users/approve.js';
@@ -39,7 +40,7 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   )
     throw usageError(
       `${given.name} gets certificates from the portal, and renews them with sh renew.sh in the kit's folder`,
-      `quorate device list${context.flag} shows the last renewal; an expired kit needs a new invitation or sign-in`,
+      `${command('device list')} shows the last renewal; an expired kit needs a new invitation or sign-in`,
     );
   const { name } = requireUser(plan, given.name);
   const request = resolveOptionalPath(given.request);

@@ -1,9 +1,9 @@
 import { stateOf } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import type { RoleReport } from '../../../access/desired/report.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
+import { command } from '../../../errors/hints.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -21,7 +21,7 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const view = await synchronizePortal(plan, dir, now);
   const users = [given.name];
   const report = await reportUsers(plan, context, view.history, await observeStore(plan, context, { users }), users);
-  const user = listedUsers(plan, report.users)[0] ?? refuseUnknown(plan, view, given.name, context.flag);
+  const user = listedUsers(plan, report.users)[0] ?? refuseUnknown(plan, view, given.name);
   const { name, roles, key, password, failingSince } = user;
   const devices = view.devices.filter((each) => each.user === name);
   const certificates = await withDirLedger({ dir }, (ledger) =>
@@ -58,19 +58,19 @@ export async function userShowCommand(context: Context, given: Options<'user sho
 }
 
 /** @throws WizardError `answer-refused` */
-function refuseUnknown(plan: Plan, { history }: PortalView, name: string, flag: string): never {
+function refuseUnknown(plan: Plan, { history }: PortalView, name: string): never {
   if (!history.some(({ user }) => user === name)) requireUser(plan, name);
   throw invalidAnswerError(
     `${quoteIfNeeded(name)} is not a user any more`,
-    `quorate access history --events --user ${quoteShellIfNeeded(name)}${flag}`,
+    command('access history --events --user', name),
   );
 }
 
 function storeWords(store: readonly string[] | 'not there' | { readonly unknown: string }, user: ListedUser): string {
-  if (store === 'not there') return 'store: missing, quorate access apply adds the user';
+  if (store === 'not there') return `store: missing, ${command('access apply')} adds the user`;
   if ('unknown' in store) return `store: not checked, ${store.unknown}`;
   const differs = ({ source, state }: RoleReport): boolean =>
     state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
   if (!user.grants.some(differs)) return 'store: up to date';
-  return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), quorate access apply corrects them`;
+  return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), ${command('access apply')} corrects them`;
 }
