@@ -12,11 +12,12 @@ interface CaOptions {
   readonly days?: number;
   readonly serial?: number;
   readonly issuer?: string;
+  readonly commonName?: string;
 }
 
 const newKey = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
 
-/** A root and its intermediate CAs, created by openssl. As with Windows CAs, all intermediates have one name. */
+/** A root and its intermediate CAs, created by openssl. As with Windows CAs, intermediates share a name by default. */
 export class CompanyPki {
   readonly folder: string;
 
@@ -38,7 +39,8 @@ export class CompanyPki {
 
   /** Writes NAME.crt and NAME.key. @returns the options of `cert rotate-ca` for them */
   issue(name: string, options: CaOptions = {}): string[] {
-    this.openssl(`req -new ${newKey} -keyout ${name}.key -out ${name}.csr -subj /O=Corp/CN=Corp-Issuing`);
+    const { commonName = 'Corp-Issuing' } = options;
+    this.openssl(`req -new ${newKey} -keyout ${name}.key -out ${name}.csr -subj /O=Corp/CN=${commonName}`);
     return [
       '--cert',
       this.sign(`${name}.csr`, name, options),

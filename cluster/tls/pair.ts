@@ -39,8 +39,7 @@ export function readTlsPair(files: TlsFiles, protocol: TlsProtocol): TlsPair {
     authorities,
     options,
     context: contextOf(files, options),
-    revocation:
-      crl === undefined ? undefined : revocationOf(files.crl, crl, [...authorities, ...below(chain, authorities)]),
+    revocation: crl === undefined ? undefined : revocationOf(files.crl, crl, crlIssuers(authorities, chain)),
     content: [cert, key, ca, crl].join(),
   };
 }
@@ -55,9 +54,18 @@ function assertUsable(files: TlsFiles, key: string, certificate: X509Certificate
     throw refuse(files.cert, mismatch.text, 'specify cipher suites for its type of key, or allow TLS 1.3');
 }
 
-// Intermediate CAs from our own certificate file. They may sign revocation lists, too.
-const below = (chain: readonly X509Certificate[], authorities: readonly X509Certificate[]) =>
-  chain.filter((one) => authorities.some((other) => one.checkIssued(other) && one.verify(other.publicKey)));
+/**
+ * The CAs that may sign revocation lists: the trusted ones, and the intermediates in our own certificate file that lead
+ * to them, at any depth and in any order.
+ */
+function crlIssuers(authorities: readonly X509Certificate[], chain: readonly X509Certificate[]): X509Certificate[] {
+  const issuers = new Set(authorities);
+  // The loop also visits the certificates that it adds.
+  for (const issuer of issuers) {
+    for (const each of chain) if (each.checkIssued(issuer) && each.verify(issuer.publicKey)) issuers.add(each);
+  }
+  return [...issuers];
+}
 
 function revocationOf(file: string | undefined, content: string, authorities: readonly X509Certificate[]): CrlSet {
   try {

@@ -1,6 +1,7 @@
 import { CompanyPki } from '../../company-pki.js';
 import { judge } from '../../judges.js';
 import { appliedCluster } from '../run/cluster.js';
+import { rotateBetweenChains } from './company-chain.js';
 import { followCompanyGuide } from './company-guide.js';
 import { canWrite, copyKit, exits } from './kit-copies.js';
 
@@ -27,3 +28,7 @@ serial('running etcd members move to a CA that forbids the default name of peers
   await rotate(0, '--finish');
   t.true(await canWrite(cluster, copyKit(cluster, 'app')));
 });
+
+serial('three members start with four levels of CAs, and rotate to three', (t) =>
+  rotateBetweenChains(t, { count: 3, levels: 4, nextLevels: 3 }),
+);

@@ -15,7 +15,11 @@ const blocks = [...guide.matchAll(/```sh\n(.*?)\n```/gs)].map(([, text = '']) =>
 );
 
 /** Checks the chains that members serve with `openssl verify`, against the company's root alone. */
-async function verifyServedChains(t: ExecutionContext, { members }: TestCluster, pki: CompanyPki): Promise<void> {
+export async function verifyServedChains(
+  t: ExecutionContext,
+  { members }: TestCluster,
+  pki: CompanyPki,
+): Promise<void> {
   for (const port of members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort])) {
     writeFileSync(
       pki.path('served.crt'),
