@@ -1,0 +1,32 @@
+import test from 'ava';
+import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
+import { del, put } from '../../store/operations.js';
+import { connectTo, rangeCall } from '../flow/calls.js';
+import { startFront } from '../http/front.js';
+import { ask } from '../raw-calls.js';
+
+const list = rangeCall({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') });
+const keys = Array.from({ length: 300 }, (_, n) => `k${100 + n}`);
+
+test('all pages of a range have the revision of its header', async (t) => {
+  const front = await startFront(t);
+  const { kv } = front;
+  for (const key of keys) kv.apply(put(key, 'old'));
+  const before = kv.revision;
+  const range = kv.range.bind(kv);
+  kv.range = (...args) => {
+    queueMicrotask(() => {
+      for (const change of [put('k399', 'changed'), del('k398'), put('k400', 'added')]) kv.apply(change);
+    });
+    return range(...args);
+  };
+  const { body } = await ask(connectTo(t, front), list);
+  const { header, kvs, count } = etcdserverpb.RangeResponse.decode(body.subarray(5));
+  t.true(kv.revision > before);
+  t.is(Number(header?.revision), before);
+  t.is(Number(count), keys.length);
+  t.deepEqual(
+    kvs.map(({ key, value }) => `${key}=${value}`),
+    keys.map((key) => `${key}=old`),
+  );
+});
