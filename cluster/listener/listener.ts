@@ -53,6 +53,8 @@ export interface ListenerOptions {
 export interface ListenerLimits {
   /** For the TLS handshake, or without TLS for the first bytes (etcd once had no such limit: GHSA-6vch-q96h-7gc3). */
   readonly handshakeMs: number;
+  /** For the headers of an HTTP/1.1 request. */
+  readonly headersMs: number;
   /** For a complete HTTP/1.1 request; 0 when the handler enforces a limit itself. */
   readonly requestMs: number;
   /**
@@ -71,6 +73,7 @@ export interface ListenerLimits {
 
 const defaults: ListenerLimits = {
   handshakeMs: 10_000,
+  headersMs: 10_000,
   requestMs: 60_000,
   pendingMax: 1024,
   connectionsMax: 100_000,
@@ -307,9 +310,9 @@ function remoteOfClosed(socket: TLSSocket & { readonly _parent?: Socket }): stri
 function http1Server({ serveHttp1, serveUpgrade }: ListenerOptions, limits: ListenerLimits): HttpServer {
   const server = createHttpServer(
     {
-      headersTimeout: limits.handshakeMs,
+      headersTimeout: limits.headersMs,
       requestTimeout: limits.requestMs,
-      connectionsCheckingInterval: Math.min(5000, limits.handshakeMs),
+      connectionsCheckingInterval: Math.min(5000, limits.headersMs),
       noDelay: true,
     },
     serveHttp1,

@@ -240,7 +240,7 @@ judge('openssl').test('openssl s_client cannot renegotiate TLS 1.2', async (t) =
 });
 
 test('an HTTP/1.1 request with endless headers is disconnected', async (t) => {
-  const { port } = await listenOn(t, undefined, { handshakeMs: 200 });
+  const { port } = await listenOn(t, undefined, { handshakeMs: 600_000, headersMs: 200 });
   const socket = connectPlain(port, '127.0.0.1').setEncoding('utf8');
   socket.write('GET / HTTP/1.1\r\n');
   let answer = '';
