@@ -1,6 +1,6 @@
-import { quoteShellIfNeeded } from '#templates';
 import { updatePathsAfterDirMove } from '../artifacts/own-paths.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../plan/plan.js';
 import { deferredLines } from '../rollout/describe.js';
 import type { RolloutRequest } from '../runtime/driver.js';
@@ -45,7 +45,7 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
   return withLock(dir, {}, async () => {
     if (await isReplacingData(dir))
       throw new WizardError('member-failed', 'a restore was interrupted, so members may have different data', {
-        hint: `quorate recover --dir ${quoteShellIfNeeded(dir)}`,
+        hint: [{ command: ['recover'] }],
       });
     await updatePathsAfterDirMove(plan, dir);
     return await startAndWait(options, await planWithCurrentAddresses(plan, dir));
@@ -62,7 +62,7 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
   const idle = await idleMembers(plan, dir);
   const faults = await findStartupFaults(options, idle);
   const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
-  if (signal.aborted) throw cancelled(dir);
+  if (signal.aborted) throw cancelled();
   progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
   const driver = new LocalDriver(options, plan, { members: sound, scopes: new Set(['settings']) });
   try {
@@ -86,7 +86,7 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
     };
   } catch (error) {
     await stopMembers(dir, [...driver.started.keys()]);
-    throw signal.aborted ? cancelled(dir) : error;
+    throw signal.aborted ? cancelled() : error;
   }
 }
 
@@ -112,7 +112,7 @@ async function withStoppedMembers(
   faults: readonly MemberFault[],
 ): Promise<readonly MemberFault[]> {
   const stopped = (await idleMembers(plan, dir)).filter(({ name }) => !faults.some((fault) => fault.name === name));
-  const [why, next] = ['stopped while the cluster was starting', `quorate up --dir ${quoteShellIfNeeded(dir)}`];
+  const [why, next] = ['stopped while the cluster was starting', command('up')];
   const all = [...faults, ...stopped.map(({ name }) => ({ name, why: `it ${why}`, next }))];
   if (stopped.length === 0 || plan.members.length - all.length >= quorumSize(plan.members.length)) return all;
   throw new WizardError('member-failed', `${stopped.map(({ name }) => name).join(', ')} ${why}`, { hint: next });
@@ -138,8 +138,8 @@ async function idleMembers({ members }: Plan, dir: string): Promise<readonly Mem
   return members.filter(({ name }) => !running.has(name));
 }
 
-function cancelled(dir: string): WizardError {
+function cancelled(): WizardError {
   const what =
     'stopped before the cluster was healthy, and shut down the members that this command started; their data is kept';
-  return new WizardError('cancelled', what, { hint: `quorate up --dir ${quoteShellIfNeeded(dir)} starts them again` });
+  return new WizardError('cancelled', what, { hint: `${command('up')} starts them again` });
 }

@@ -1,6 +1,6 @@
 // What commands other than `deploy` and `up` do to members: a rollout that is limited to their own scope.
 
-import { quoteShellIfNeeded } from '#templates';
+import { command } from '../errors/hints.js';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { ChangeScope } from '../runtime/driver.js';
 import type { Workspace } from '../workspace/workspace.js';
@@ -25,10 +25,9 @@ export async function deliverChanges(
     .map(({ member }) => member);
   const failed = rollout.facts.filter(({ member, failure }) => failure !== undefined && lacking.includes(member.name));
   const blocked = blockedSteps(rollout, scopes);
-  const flag = ` --dir ${quoteShellIfNeeded(dir)}`;
   const hint = blocked.some(({ reason }) => reason === 'scope')
     ? `${runtime.texts.start}, then run the same command again`
-    : `${retryHint(failed)}; quorate upkeep and quorate deploy --certificates${flag} also deliver certificates`;
+    : `${retryHint(failed)}; ${command('upkeep')} and ${command('deploy --certificates')} also deliver certificates`;
   const error = incompleteRolloutError(failed, blocked, hint);
   if (error !== undefined) throw error;
   return rollout;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { recordRestoredData } from '../engine/restored-data.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import type { Member } from '../plan/plan.js';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
@@ -197,7 +198,7 @@ export class RolloutExecutor {
     const hint =
       cause ??
       (isReplaceable
-        ? `if its log says that its data is lost, damaged or of another cluster: quorate member replace ${failed[0]}`
+        ? `if its log says that its data is lost, damaged or of another cluster: ${command('member replace', ...failed.slice(0, 1))}`
         : error.hint);
     throw new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
   }
@@ -211,7 +212,7 @@ export class RolloutExecutor {
       );
     // Further lines are the member's log, which has been printed already.
     const [reason] = cause.message.split('\n');
-    const hint = 'fix the cause in the log above, then run quorate deploy again';
+    const hint = `fix the cause in the log above, then run ${command('deploy')} again`;
     return new WizardError(cause.code, `${names.join(', ')} failed with the new release: ${reason}\n${outcome}`, {
       cause,
       hint,

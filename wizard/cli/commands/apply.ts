@@ -8,6 +8,7 @@ import { type ApplyOptions, type ApplyStep, applyArtifacts as applyPlan } from '
 import { artifactTitle, handlerOf } from '../../artifacts/kinds.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { migratePortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -22,7 +23,7 @@ import { readPortalTarget, warnOfStrandedKits } from './portal/changes.js';
 import { confirmMissingUsers, updateRoster, warnOfMissingUsers } from './user/missing.js';
 import { formatNames, reconcileUsersAndReport } from './user/reconcile.js';
 
-const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase encrypts it';
+const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
 
 /** The key of the root CA is only needed to replace the intermediate CA. */
 const rootAside = (dir: string): string =>
@@ -72,7 +73,7 @@ export async function applyPlanFiles(
     if (createsAuthority(steps)) {
       // The history of a new cluster is complete from the start.
       await openHistoryFile(dir).create();
-      if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) terminal.say(keyNotEncrypted);
+      if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) terminal.say(keyNotEncrypted());
       if (plan.pki.authority === 'intermediate') terminal.say(rootAside(dir));
     }
     return steps;
@@ -98,7 +99,7 @@ export const createPlanEditOptions = (context: Context) => ({
 });
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   const plan = await readPlan(context);
   await requireCa(plan, dir);
   const steps = await applyWholePlan(context, plan, given);
@@ -111,13 +112,13 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const users = await reconcileUsersAndReport(context, plan, { updatesPortal: true });
   if (users.unknownBlocked.length > 0)
     terminal.warn(
-      `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with quorate user list${flag}`,
+      `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
     );
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
   const drift = computeDrift('unknown' in live ? live : { ...live, passwords: [] });
   if (isDrifted(drift))
-    terminal.say('users or roles of the running cluster differ from the plan: quorate access apply');
+    terminal.say(`users or roles of the running cluster differ from the plan: ${command('access apply')}`);
   // Changes that wait for a deployment are only a warning, so that `apply && deploy` continues.
   const isPending = users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0);
   return isPending ? exitCodes.pending : exitCodes.done;

@@ -3,6 +3,7 @@ import { bootstrapUsersAndRoles as bootstrapAccess } from '../../access/bootstra
 import { verifyAccess } from '../../access/verify.js';
 import { importCaHint } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -65,6 +66,6 @@ export async function checkApiServerUser(
   if (isKnown || (await client.auth.status({ signal })).enabled) return;
   if (!runtimeFor(plan).layout.servesKubernetes && !(await servesKubernetes(client, signal))) return;
   const what = `the plan has no user ${apiServerUser} with the role root: with auth enabled, the store would reject the Kubernetes API server`;
-  const hint = 'quorate kubeadm adds it; or use --yes if no API server uses this store';
+  const hint = `${command('kubeadm')} adds it; or use --yes if no API server uses this store`;
   throw new WizardError('answer-refused', what, { hint });
 }

@@ -3,6 +3,7 @@ import { isPortalRunning } from '../../access/records/synchronize.js';
 import { computePendingSteps } from '../../apply/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import {
   deploy as deployMembers,
@@ -61,7 +62,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     await (given.restore === true ? applyPlanFiles(context, plan) : applyWholePlan(context, plan, given));
   else if (!onlyCertificates && (await computePendingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
-      hint: 'quorate apply writes them',
+      hint: `${command('apply')} writes them`,
     });
   await warnOfMissingUsers(context, plan);
   if (typeof given.script === 'string') return writeScripts(context, given, workspace, members);
@@ -100,7 +101,7 @@ async function conclude(
   terminal.done(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
   if (await staysWithoutAuth(context, plan)) {
     await reconcileUsersAndReport(context, plan);
-    terminal.say(authStaysOff);
+    terminal.say(authStaysOff());
   } else await bootstrapAuth(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
   await verifyWrites(plan, { dir, signal, progress: terminal.progress });
   terminal.done('verified: a key was written, read and deleted');
@@ -117,15 +118,16 @@ function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
   const actions = ['remove', 'script', 'restore', 'restart', 'etcd', 'program', 'node', 'replaceCa'] as const;
   if (isGiven('crl') && !isGiven('recover')) throw usageError('--crl needs --recover');
   if (isGiven('recover') && (!isAll || ([...actions, 'dryRun', 'certificates'] as const).some(isGiven)))
-    throw usageError('--recover changes no member, and takes no members or other actions', 'quorate deploy --recover');
+    throw usageError('--recover changes no member, and takes no members or other actions', [
+      { command: ['deploy', '--recover'] },
+    ]);
   if (isGiven('certificates') && actions.some(isGiven))
-    throw usageError(
-      '--certificates changes nothing else, and takes no other actions',
-      'quorate deploy --certificates',
-    );
+    throw usageError('--certificates changes nothing else, and takes no other actions', [
+      { command: ['deploy', '--certificates'] },
+    ]);
   if (isGiven('program') && isGiven('node')) throw usageError('the file of --program has its Node.js', 'omit --node');
   if (isGiven('replaceCa') && (!isAll || isGiven('remove')))
-    throw usageError('--replace-ca deploys to all members at once', 'quorate deploy --replace-ca');
+    throw usageError('--replace-ca deploys to all members at once', [{ command: ['deploy', '--replace-ca'] }]);
   if (isGiven('replaceCa') && isGiven('script'))
     throw usageError(
       'with --script, pass --replace-ca to the generated scripts instead',
@@ -135,8 +137,8 @@ function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
     throw usageError('--remove has no dry run', 'without --yes it asks first');
 }
 
-const authStaysOff =
-  'auth is off, as it was: quorate bootstrap enables it; from then on, only clients whose certificates name a user have access';
+const authStaysOff = (): string =>
+  `auth is off, as it was: ${command('bootstrap')} enables it; from then on, only clients whose certificates name a user have access`;
 
 /** Clients of an adopted cluster may have no etcd user, so enabling auth could lock them out. */
 async function staysWithoutAuth({ dir, signal }: Context, plan: Plan): Promise<boolean> {
@@ -168,7 +170,7 @@ async function remove(
 
 /** `--script` */
 async function writeScripts(
-  { terminal, flag }: Context,
+  { terminal }: Context,
   given: Options<'deploy'>,
   workspace: Workspace,
   members: readonly Member[],
@@ -181,7 +183,7 @@ async function writeScripts(
   ))
     terminal.result(path);
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
-  if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: quorate bootstrap${flag}`);
+  if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: ${command('bootstrap')}`);
 }
 
 /** Shows the steps, and asks for confirmation. */

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { changeTimeOf, listFolder } from '#pki';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -47,24 +48,24 @@ export async function readBundleState(dir: string): Promise<BundleState> {
 
 /** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
 export async function deliverBundles(context: Context, plan: Plan, before: BundleState): Promise<void> {
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const after = await readBundleState(dir);
-  const command = runtimeFor(plan).texts.deliver(dir);
+  const deliver = runtimeFor(plan).texts.deliver(dir);
   if (after.manifests !== before.manifests && before.manifests !== '')
-    terminal.sayOnce(`to install the changed files: ${command}`);
+    terminal.sayOnce(`to install the changed files: ${deliver}`);
   if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;
   if (plan.controlPlane !== undefined)
     return uploadToControlPlane(context, plan, await outdatedControlPlaneHosts(plan, dir));
   if ((await controlPlaneCopies.read(dir))?.[manualCopyHost]?.serial !== after.apiServer?.serial)
-    terminal.warn(`the API server has a new certificate: quorate kubeadm${flag} says how to copy it`);
+    terminal.warn(`the API server has a new certificate: ${command('kubeadm')} says how to copy it`);
 }
 
-export async function printPendingHostChanges({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+export async function printPendingHostChanges({ terminal, dir }: Context, plan: Plan): Promise<void> {
   const pending = await runtimeFor(plan).driver.pendingChanges(dir);
   const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
   if (certificates.length > 0)
     terminal.warn(
-      `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: quorate deploy --certificates${flag}`,
+      `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`,
     );
-  if (settings.length > 0) terminal.sayOnce(`${settings.join(', ')}: changed settings wait for quorate deploy${flag}`);
+  if (settings.length > 0) terminal.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);
 }

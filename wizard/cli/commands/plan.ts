@@ -2,6 +2,7 @@ import { detectAccessDrift, isDrifted } from '../../access/drift.js';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { type ApplyStep, computePendingChanges } from '../../apply/apply.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { pluralize, quoteIfNeeded } from '../../text/shown.js';
 import type { Style } from '../layout.js';
 import type { Terminal } from '../terminal.js';
@@ -40,7 +41,8 @@ export async function planCommand(context: Context, { json, offline }: Options<'
     showDrift(terminal, drift);
   }
   const changes = steps.length + revocations.length;
-  if (changes > 0) terminal.say(`${pluralize(changes, 'change')}, ${kept} up to date; quorate apply makes the changes`);
+  if (changes > 0)
+    terminal.say(`${pluralize(changes, 'change')}, ${kept} up to date; ${command('apply')} makes the changes`);
   else terminal.say(`${dir} is up to date`);
   return changes > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
 }

@@ -146,9 +146,7 @@ export async function statusCommand(context: Context, given: Options<'status'>):
     for (const { where, what, hint } of isStopped ? [] : serviceFindings(plan, services, context.flag))
       terminal.warn(`${where}: ${what}. To fix it: ${hint}`);
     if (report.unplannedMembers !== undefined)
-      terminal.warn(
-        `${describeUnplannedMembers(report.unplannedMembers)}; ${unplannedMembersHint(plan, context.flag)}`,
-      );
+      terminal.warn(`${describeUnplannedMembers(report.unplannedMembers)}; ${unplannedMembersHint(plan)}`);
     await warnOfUnfinishedRecovery(context, plan, report.absentMembers);
     await warnOfMissingUsers(context, plan);
     await printPendingHostChanges(context, plan);

@@ -1,4 +1,5 @@
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { startCluster as startMembers } from '../../operations/up.js';
 import type { Plan } from '../../plan/plan.js';
 import { hadBackgroundPortal, stopBackgroundPortal } from '../../portal/background.js';
@@ -103,7 +104,7 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
 export async function upCommand(given: Context, { detach, newCluster }: Options<'up'>): Promise<ExitCode> {
   const signal = AbortSignal.any([given.signal, abortOnSignals('SIGTERM', 'SIGHUP')]);
   const context = { ...given, signal };
-  const { terminal, flag } = context;
+  const { terminal } = context;
   const plan = await readPlan(context);
   const started = await startLocalCluster(plan, context, newCluster === true);
   if (terminal.isOnScreen) terminal.heading('Connect');
@@ -113,7 +114,7 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
     return exitCodes.done;
   }
   if (started.length === 0) {
-    terminal.say(`they were started by another command: quorate down${flag} stops them`);
+    terminal.say(`they were started by another command: ${command('down')} stops them`);
     return exitCodes.done;
   }
   terminal.say(`Ctrl-C stops ${started.map(({ name }) => name).join(', ')}.`);

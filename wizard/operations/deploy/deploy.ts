@@ -1,6 +1,7 @@
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
@@ -65,7 +66,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
 function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
   if (!deferred.some(({ step }) => step.kind === 'replace-data')) return;
   const failure = facts.find((each) => each.failure !== undefined)?.failure;
-  const hint = 'quorate deploy, without names; quorate snapshot restore creates data for all members';
+  const hint = `${command('deploy')}, without names; ${command('snapshot restore')} creates data for all members`;
   throw failure ?? usageError('a restored snapshot replaces the data of all members at once', hint);
 }
 
@@ -101,7 +102,7 @@ export async function writeInstallers(
   const { plan, dir, runtime, signal, say, progress } = workspace;
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
-    throw usageError('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
+    throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
   const layout = runtime.layout.hostLayout();
   await ensureFolder(folder);
   const request = { ...options, architecture: undefined, signal, say, progress };

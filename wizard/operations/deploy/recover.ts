@@ -91,7 +91,9 @@ export const recoverRevocationsFromHosts = (options: Workspace): Promise<Revocat
     );
     if (own.length === 0) {
       throwConflicts(hosts, ['other-ca', 'other-member', 'other-engine'], options);
-      throw new WizardError('host-unfit', 'the hosts have no members to recover from', { hint: 'quorate deploy' });
+      throw new WizardError('host-unfit', 'the hosts have no members to recover from', {
+        hint: [{ command: ['deploy'] }],
+      });
     }
     const imported = await importHosts(own, options);
     await supersedeHostDirCopies(options.dir);

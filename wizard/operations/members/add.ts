@@ -1,6 +1,7 @@
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireIssuable } from '../../certificates/plan-edits.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
 import { type Member, type NewMember, type Plan, peerUrl } from '../../plan/plan.js';
@@ -58,7 +59,7 @@ async function refuseUnfinishedRecovery({ plan, dir, signal, runtime }: Workspac
   const others = absent.filter((name) => name !== joining);
   if (others.length > 0)
     throw new WizardError('unhealthy', `${describeAbsentMembers(others)}; nothing was changed`, {
-      hint: 'quorate recover',
+      hint: [{ command: ['recover'] }],
     });
 }
 
@@ -97,7 +98,7 @@ const addMemberEdit =
     withMember(text, { ...member, joins: true });
 
 function otherAddress({ name, host, peerPort }: Member): WizardError {
-  const hint = `quorate member replace ${name} ADDRESS moves it; or choose another name`;
+  const hint = `${command('member replace', name, 'ADDRESS')} moves it; or choose another name`;
   return new WizardError(
     'answer-refused',
     `the plan already has a member ${name}, at ${host} with peer port ${peerPort}`,

@@ -1,5 +1,6 @@
 import type { MemberInfo } from '#cluster';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { withoutMember } from '../../plan/edit-text.js';
 import { requireRemovablePod } from '../../plan/kubernetes-checks.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -70,8 +71,7 @@ async function decommissionMember(workspace: Workspace, name: string): Promise<M
 /** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be removed */
 export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
   if (portal?.member !== name) return;
-  const hint =
-    'move the portal first: set portal.member in the plan to another member, and update portal.host or its DNS record; then run quorate deploy';
+  const hint = `move the portal first: set portal.member in the plan to another member, and update portal.host or its DNS record; then run ${command('deploy')}`;
   throw new WizardError('answer-refused', `the portal runs on the host of ${name}; nothing was changed`, { hint });
 }
 

@@ -3,6 +3,7 @@
 import { type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { hostAdminUri } from '../../artifacts/members.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
+import { command } from '../../errors/hints.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -42,7 +43,7 @@ export async function revokeMemberCertificates(
     workspace.say(
       `the peer certificates on the abandoned hosts of ${owners.join(', ')} stay valid: ${serials.join(', ')}`,
     );
-    workspace.say('revoke them with quorate cert revoke once those hosts are wiped');
+    workspace.say(`revoke them with ${command('cert revoke')} once those hosts are wiped`);
   }
   return { revoked, spared };
 }

@@ -2,6 +2,7 @@
 
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { mapConcurrent, successfulResults } from '../../execution/concurrent.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
@@ -48,10 +49,10 @@ export const describeAbsentMembers = (names: readonly string[]): string =>
 export const describeUnplannedMembers = (names: readonly string[]): string =>
   `the cluster has members that the plan lacks: ${names.join(', ')}`;
 
-export const unplannedMembersHint = (plan: Plan, flag: string): string =>
+export const unplannedMembersHint = (plan: Plan): string =>
   runtimeFor(plan).layout.hasMemberFiles
-    ? `add them to the plan, or remove each with quorate member remove NAME${flag}`
-    : `update the plan with quorate adopt${flag}`;
+    ? `add them to the plan, or remove each with ${command('member remove NAME')}`
+    : `update the plan with ${command('adopt')}`;
 
 async function isAnyListening(members: readonly Parameters<typeof acceptsConnections>[0][]): Promise<boolean> {
   return (await mapConcurrent(members, (member) => acceptsConnections(member))).includes(true);
@@ -64,7 +65,7 @@ async function isAnyListening(members: readonly Parameters<typeof acceptsConnect
  */
 export async function requireAllMembersPlanned(
   plan: Plan,
-  { dir, signal, flag = '' }: { readonly dir: string; readonly signal: AbortSignal; readonly flag?: string },
+  { dir, signal }: { readonly dir: string; readonly signal: AbortSignal },
 ): Promise<boolean> {
   if (!(await isAnyListening(plan.members))) return false;
   return withRootClient(plan, dir, async (client) => {
@@ -84,7 +85,7 @@ export async function requireAllMembersPlanned(
       'plan-differs',
       `${what}. They would keep the old data as a second cluster; nothing was changed`,
       {
-        hint: `${unplannedMembersHint(plan, flag)}, then run this command again`,
+        hint: `${unplannedMembersHint(plan)}, then run this command again`,
       },
     );
   });

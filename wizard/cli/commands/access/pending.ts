@@ -2,6 +2,7 @@ import { computeDrift, readLiveAccess } from '../../../access/drift.js';
 import type { AccessLog } from '../../../access/history/log.js';
 import type { AccessChange } from '../../../access/plan-access.js';
 import { userFindings } from '../../../doctor/access.js';
+import { command } from '../../../errors/hints.js';
 import { findOpenWatches } from '../../../operations/users/open-watches.js';
 import type { Plan } from '../../../plan/plan.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -23,31 +24,31 @@ export async function readPendingAccessChanges({ dir, signal }: Context, plan: P
 async function warnOfPendingRestart(context: Context, plan: Plan, log: AccessLog): Promise<void> {
   const open = await findOpenWatches(plan, context, log);
   if (open === undefined) return;
-  const { terminal, dir, flag } = context;
+  const { terminal, dir } = context;
   const more = open.users.length > maxShown ? ` and ${open.users.length - maxShown} more` : '';
   const users = open.users.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
-  const command = (await runtimeFor(plan).driver.isDeployed(dir)) ? `: quorate deploy --restart${flag}` : '';
+  const restart = (await runtimeFor(plan).driver.isDeployed(dir)) ? `: ${command('deploy --restart')}` : '';
   terminal.warn(
-    `${users} lost a role, but etcd keeps serving watches that were open then. To close them, restart ${open.members.join(', ')}${command}`,
+    `${users} lost a role, but etcd keeps serving watches that were open then. To close them, restart ${open.members.join(', ')}${restart}`,
   );
 }
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
 export async function printPendingAccess(context: Context, plan: Plan): Promise<void> {
-  const { terminal, dir, flag, signal } = context;
+  const { terminal, dir, signal } = context;
   const live = await readLiveAccess(plan, dir, signal);
   const drift = computeDrift(live);
   if ('unknown' in live || 'unknown' in drift) return;
   const doubts = userFindings(live.facts);
   for (const { where, what, hint } of doubts.slice(0, maxShown)) terminal.warn(`${where}: ${what}; ${hint}`);
-  if (doubts.length > maxShown) terminal.say(`  and ${doubts.length - maxShown} more: quorate doctor${flag}`);
+  if (doubts.length > maxShown) terminal.say(`  and ${doubts.length - maxShown} more: ${command('doctor')}`);
   await warnOfPendingRestart(context, plan, live.facts.log);
   if (!drift.authIsOn)
-    terminal.warn(`auth is disabled, so permissions have no effect: quorate bootstrap${flag} enables it`);
+    terminal.warn(`auth is disabled, so permissions have no effect: ${command('bootstrap')} enables it`);
   const pending = drift.changes.filter(isPending);
   if (pending.length === 0) return;
-  terminal.warn(`access changes are pending: quorate access apply${flag} applies them`);
+  terminal.warn(`access changes are pending: ${command('access apply')} applies them`);
   for (const { kind, name, because, diff } of pending.slice(0, maxShown))
     terminal.say(`  ${kind} ${quoteIfNeeded(name)}: ${diff.join(', ') || because}`);
-  if (pending.length > maxShown) terminal.say(`  and ${pending.length - maxShown} more: quorate access plan${flag}`);
+  if (pending.length > maxShown) terminal.say(`  and ${pending.length - maxShown} more: ${command('access plan')}`);
 }

@@ -96,7 +96,7 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
     'nothing was revoked',
   );
   const revoked = await revokeDevice({ ...createPlanEditOptions(context), plan }, device, given.reason);
-  if (!revoked.complete) terminal.warn(portalUnreachableWarning(context.flag));
+  if (!revoked.complete) terminal.warn(portalUnreachableWarning());
   if (given.json === true) return terminal.json({ user: device.user, device: device.id, revoked: revoked.result });
   terminal.done(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);

@@ -98,7 +98,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
       `links do not work yet, because the portal must be running: ${renderCommand(startPortalWords(portal))}`,
     );
   if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
-  if (!complete) terminal.warn(portalUnreachableWarning(context.flag));
+  if (!complete) terminal.warn(portalUnreachableWarning());
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const common = { ends: ends.toISOString(), approve, fingerprint: contact.fingerprint, authIsOn };
   const results = invited.map((each) => ({

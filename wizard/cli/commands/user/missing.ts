@@ -3,6 +3,7 @@
 
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { recordPlannedUsers, revokeUsersDeletedFromPlan } from '../../../operations/users/revoke.js';
 import type { Plan } from '../../../plan/plan.js';
 import type { Context, GlobalOptions } from '../command.js';
@@ -12,19 +13,18 @@ import { formatNames, printRevokedUsers, userJob } from './reconcile.js';
 const describeMissing = (names: readonly string[]): string =>
   `users are missing from the plan, but still have access: ${formatNames(names)}`;
 
-const remedy = (flag: string): string =>
-  `restore their entries, or revoke their certificates with quorate apply${flag}`;
+const remedy = (): string => `restore their entries, or revoke their certificates with ${command('apply')}`;
 
-export async function warnOfMissingUsers({ terminal, dir, flag, now }: Context, plan: Plan): Promise<void> {
+export async function warnOfMissingUsers({ terminal, dir, now }: Context, plan: Plan): Promise<void> {
   const names = await usersMissingFromPlan(plan, dir, now());
   if (names.length > 0)
-    terminal.sayOnce(`${terminal.paint('yellow', 'warning:')} ${describeMissing(names)}; ${remedy(flag)}`);
+    terminal.sayOnce(`${terminal.paint('yellow', 'warning:')} ${describeMissing(names)}; ${remedy()}`);
 }
 
 /** @throws WizardError `plan-differs` */
-export async function requireNoMissingUsers({ dir, flag, now }: Context, plan: Plan): Promise<void> {
+export async function requireNoMissingUsers({ dir, now }: Context, plan: Plan): Promise<void> {
   const names = await usersMissingFromPlan(plan, dir, now());
-  if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy(flag) });
+  if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy() });
 }
 
 /** Asks only at a terminal, because scripts run `apply` without `--yes`. @returns their names @throws WizardError `cancelled` */
@@ -50,5 +50,5 @@ export async function updateRoster(context: Context, plan: Plan, names: readonly
   await recordPlannedUsers(job);
   if (revoked === undefined) return;
   await printRevokedUsers(context, plan, revoked, 'not in the plan any more');
-  context.terminal.say(`to delete them from the store too: quorate access apply --prune${context.flag}`);
+  context.terminal.say(`to delete them from the store too: ${command('access apply --prune')}`);
 }

@@ -1,4 +1,5 @@
 import { currentUsername } from '#pki';
+import { command } from '../../../errors/hints.js';
 import { reconcileUsers, type UserReconcileResult } from '../../../operations/users/reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from '../../../operations/users/revoke.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
@@ -34,25 +35,25 @@ export async function reconcileUsersAndReport(
   plan: Plan,
   { updatesPortal = false } = {},
 ): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
-  const { terminal, flag } = context;
+  const { terminal } = context;
   const result = await reconcileUsers({ ...userJob(context, plan), author: currentUsername() });
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) terminal.say(line(formatNames(names)));
   };
   if (result.unchecked)
-    terminal.warn(`the store could not be checked for removed users; once it is healthy: quorate apply${flag}`);
+    terminal.warn(`the store could not be checked for removed users; once it is healthy: ${command('apply')}`);
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `revoked roles inherited from removed users of the same name: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
   for (const line of await describeCrlDistribution(plan, context.dir, list)) terminal.say(line);
   say(
     result.missing,
-    (names) => `users of the plan are missing in the store: ${names}; to add them: quorate access apply${flag}`,
+    (names) => `users of the plan are missing in the store: ${names}; to add them: ${command('access apply')}`,
   );
   say(
     result.unknownToPortal,
-    (names) => `the portal can't renew the certificates of ${names}; for each: quorate invite NAME${flag}`,
+    (names) => `the portal can't renew the certificates of ${names}; for each: ${command('invite NAME')}`,
   );
   say(result.caughtUp, (names) => `restored the roles that the history has for: ${names}`);
   for (const { user, role = '' } of result.expired)
@@ -81,12 +82,12 @@ export async function reconcileUsersAndReport(
       : 'skipped';
   // Until the upload, the portal may have granted the previous roles again.
   if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(context, plan)), upload };
-  if (result.signInUnapplied) terminal.warn(`the changes to portal.signIn are not in force yet: quorate apply${flag}`);
+  if (result.signInUnapplied) terminal.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
   else if (result.signInOutdated) {
     const remedy =
       plan.portal?.member === undefined
-        ? `quorate apply${flag}, and copy its folder again if it runs elsewhere`
-        : `quorate deploy${flag}`;
+        ? `${command('apply')}, and copy its folder again if it runs elsewhere`
+        : command('deploy');
     terminal.warn(
       `the portal still uses the previous portal.signIn, and grants the previous roles again at each check until it is updated: ${remedy}`,
     );
@@ -115,15 +116,15 @@ export async function revokePrunedUsers(
 }
 
 export async function printRevokedUsers(
-  { terminal, dir, flag }: Context,
+  { terminal, dir }: Context,
   plan: Plan,
   revoked: RevokedUsers,
   reason: string,
 ): Promise<void> {
   terminal.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
-  if (!revoked.complete) terminal.warn(portalUnreachableWarning(flag));
+  if (!revoked.complete) terminal.warn(portalUnreachableWarning());
 }
 
-export const portalUnreachableWarning = (flag: string): string =>
-  `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: quorate apply${flag}`;
+export const portalUnreachableWarning = (): string =>
+  `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: ${command('apply')}`;

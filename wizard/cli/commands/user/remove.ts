@@ -77,7 +77,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   const hadOnlyKit =
     kitUsersOf(plan).some((each) => each.name === name) &&
     !history.some((each) => each.user === name && each.kind === 'invited');
-  if (!complete && !hadOnlyKit) terminal.warn(portalUnreachableWarning(context.flag));
+  if (!complete && !hadOnlyKit) terminal.warn(portalUnreachableWarning());
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
     terminal.warn(`the access of ${name} has not ended: ${where}`);
