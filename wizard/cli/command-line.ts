@@ -58,6 +58,7 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
   const { say, progress } = terminal;
   return {
     terminal,
+    report: terminal,
     dir: folder,
     hasDirOption: dir !== undefined,
     flag,

@@ -2,9 +2,10 @@
 
 import pLimit from 'p-limit';
 import type { ExitCode } from '../errors/errors.js';
+import type { ChangeEffects } from '../operations/guard.js';
 import { type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
-import type { Effects, GuardedOptions } from './change-guard.js';
-import type { Context, GlobalOptions } from './commands/command.js';
+import type { Context, GlobalOptions, ParsedCommand } from './commands/command.js';
+import type { Options } from './commands/options.js';
 import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.js';
 import { whilePrompting } from './prompting.js';
 
@@ -37,6 +38,24 @@ export function runGuarded(
   const mayChange = command.changesDir || command.changesCluster || command.changesLedger;
   // The guard loads every runtime, which commands that only read do not need.
   return withSshPool(poolOptions(context, given), async () =>
-    mayChange ? (await import('./change-guard.js')).guardChange(command, context, given, run) : run(),
+    mayChange ? (await import('../operations/guard.js')).guardChange(context, effectsOf(command, given), run) : run(),
   );
 }
+
+type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
+
+/** The options that the guard honours, in any command that has them. */
+type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'>;
+
+const applies = (effect: ParsedCommand['changesDir'], given: GlobalOptions): boolean =>
+  typeof effect === 'function' ? effect(given) : effect === true;
+
+const effectsOf = (entry: Effects, given: GuardedOptions): ChangeEffects => ({
+  name: entry.name,
+  changesDir: applies(entry.changesDir, given),
+  changesCluster: applies(entry.changesCluster, given),
+  changesLedger: entry.changesLedger === true,
+  hosts: entry.hosts?.(given),
+  dryRun: given.dryRun === true,
+  replaceCa: given.replaceCa === true,
+});

@@ -233,6 +233,10 @@ export class Terminal {
     this.say(`${this.paint('yellow', 'warning:')} ${text}`);
   }
 
+  warnOnce(text: string): void {
+    this.sayOnce(`${this.paint('yellow', 'warning:')} ${text}`);
+  }
+
   hint(text: string): void {
     this.say(`${this.paint('cyan', 'hint:')} ${text}`);
   }

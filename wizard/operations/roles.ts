@@ -28,6 +28,7 @@ import { withRootClient } from '../store/client.js';
 import { didYouMean } from '../text/nearest.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../text/shown.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../workspace/plan-store.js';
+import { applyPlanFiles } from './apply/files.js';
 import { invalidAnswerError, invalidUserError, isUnreachable, type PlanEditOptions } from './users/add.js';
 
 const timeoutMs = 30_000;
@@ -69,12 +70,11 @@ async function changeRole(
   edit: PlanEdit,
   change: (held: readonly Permission[]) => readonly Permission[],
 ): Promise<EffectivePermissions> {
-  const { dir, signal, match } = options;
+  const { dir, signal, session } = options;
   const plan = await editPlan(dir, edit, invalidUserError);
-  await match(
-    plan,
-    plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name),
-  );
+  await applyPlanFiles(session, plan, {
+    users: plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name),
+  });
   return changeStoreAsRoot(plan, dir, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {
       const read = async () => (await readAccess(client, late, { users: [], roles: [name] })).roles.get(name);
@@ -237,7 +237,7 @@ function removalEvents({ log }: AccessFacts, role: string): readonly NewAccessEv
 
 /** @throws WizardError `answer-refused` while users have the role, `not-running` */
 export async function removeRole(
-  { dir, signal, now, match }: PlanEditOptions,
+  { dir, signal, now, session }: PlanEditOptions,
   before: Plan,
   name: string,
 ): Promise<void> {
@@ -261,7 +261,7 @@ export async function removeRole(
   if (holders.length > 0)
     throw invalidAnswerError(describeHolders(holders, name), `first, for each: ${command('user revoke NAME', name)}`);
   const plan = await editPlan(dir, edit, () => givenByPortal(name));
-  await match(plan, []);
+  await applyPlanFiles(session, plan, { users: [] });
   await changeStoreAsRoot(plan, dir, async (client) => {
     await (await siteOf(client, signal)).record(removalEvents(facts, name));
     await takeSteps(client, [{ does: 'delete-role', role: name }], signal);

@@ -8,7 +8,7 @@ import type { Plan, PortalSettings } from '../plan/plan.js';
 import { portalUrl } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../workspace/session.js';
-import { portalPlacementAdvice } from './portal-placement.js';
+import { portalPlacementAdvice } from './portal/placement.js';
 import { findRenewalGap, firstExpiryDay } from './upkeep/renewal.js';
 
 export interface ServiceStatus {

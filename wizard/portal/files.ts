@@ -5,8 +5,8 @@ import { ClientAuthority, isKeyPair, readCertificates, readRevocationList, readT
 import { deriveRecordKey } from '../access/records/sealed.js';
 import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors/errors.js';
+import { type PortalEndpoint, readPortalEndpoint } from '../operations/portal/contact.js';
 import { portalFiles, providerCaFile } from '../workspace/layout.js';
-import { type PortalEndpoint, readPortalEndpoint } from './contact.js';
 import { deriveSigningKey, type SigningKey } from './signed-renewal.js';
 
 /** The content of the portal's folder at one time. */

@@ -2,7 +2,7 @@ import { type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand, tem
 import { readableExample } from '../access/example.js';
 import type { EffectivePermissions } from '../access/rights.js';
 import { formatPermissions } from '../access/words.js';
-import { portalLink } from './contact.js';
+import { portalLink } from '../operations/portal/contact.js';
 import type { PortalFiles } from './files.js';
 
 /** A user with a new certificate. */

@@ -6,14 +6,14 @@ import { isFromAccessRequest } from '../access/records/people.js';
 import { predatesRemoval } from '../access/records/revocations.js';
 import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
 import { command } from '../errors/hints.js';
+import { type PortalAddress, portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
+import { scriptUpgradeCommand } from '../operations/portal/script.js';
 import { validUserCertificates } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { portalFolder } from '../workspace/layout.js';
 import { listCaFolders } from '../workspace/rotation-stage.js';
-import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
-import { scriptUpgradeCommand } from './script.js';
 
 // Which users of the portal lose access when the old CA is dropped.
 

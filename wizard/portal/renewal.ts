@@ -5,7 +5,7 @@ import type { IssuedCertificate } from '../access/records/invitations.js';
 import { isFromAccessRequest } from '../access/records/people.js';
 import { recordKeyId } from '../access/records/sealed.js';
 import { WizardError } from '../errors/errors.js';
-import { portalLink } from './contact.js';
+import { portalLink } from '../operations/portal/contact.js';
 import type { PortalContext } from './context.js';
 import { signedOutError } from './enrolment/sign-in/account.js';
 import type { SignInMethod } from './enrolment/sign-in/sign-in.js';

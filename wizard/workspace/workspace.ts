@@ -14,7 +14,7 @@ export interface Workspace extends Session {
 
 /** Open it again after the plan has changed. */
 export function openWorkspace(
-  { dir, signal, now, passphrases, confirm, say, progress }: Session,
+  { dir, signal, now, passphrases, confirm, report, say, progress }: Session,
   plan: Plan,
 ): Workspace {
   return {
@@ -23,6 +23,7 @@ export function openWorkspace(
     now,
     passphrases,
     confirm,
+    report,
     say,
     progress,
     plan,

@@ -12,6 +12,7 @@ import { defaultPlan } from '../../../wizard/plan/plan.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { takeLock, withLock } from '../../../wizard/workspace/lock.js';
 import { processIdentity } from '../../../wizard/workspace/process-identity.js';
+import { silentReporter } from '../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../wizard/workspace/workspace.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
@@ -64,9 +65,12 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const session = { dir, signal: AbortSignal.timeout(300), now: () => new Date(), passphrases: noPassphrases };
   const agree = async (): Promise<boolean> => true;
   const plan: Plan = { ...defaultPlan, cluster: { ...defaultPlan.cluster, run: 'systemd' } };
-  const workspace = openWorkspace({ ...session, say: nothing, progress: nothing, confirm: agree }, plan);
+  const workspace = openWorkspace(
+    { ...session, report: silentReporter, say: nothing, progress: nothing, confirm: agree },
+    plan,
+  );
   const operations: readonly Promise<unknown>[] = [
-    addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, { applyPlan: nothing }),
+    addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, {}),
     runCaRotation({
       ...workspace,
       newKeys: false,

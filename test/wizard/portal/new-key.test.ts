@@ -1,6 +1,6 @@
 import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { curlOptions } from '../../../wizard/portal/script.js';
+import { curlOptions } from '../../../wizard/operations/portal/script.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { type PortalHere, portalHere } from './here.js';

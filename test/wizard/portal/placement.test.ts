@@ -1,5 +1,5 @@
 import test from 'ava';
-import { portalPlacementAdvice } from '../../../wizard/operations/portal-placement.js';
+import { portalPlacementAdvice } from '../../../wizard/operations/portal/placement.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 
 function adviceFor(host: string, portal: object): Promise<string | undefined> {

@@ -6,6 +6,7 @@ import { recordAbandonedHosts } from '../../../wizard/workspace/abandoned-hosts.
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { memberFolder } from '../../../wizard/workspace/layout.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
+import { silentReporter } from '../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../wizard/workspace/workspace.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
@@ -20,7 +21,7 @@ async function abandonHost(t: ExecutionContext) {
   const session = { dir, now, signal: new AbortController().signal, passphrases: noPassphrases };
   const open = async (host: string) =>
     openWorkspace(
-      { ...session, say: () => {}, progress: () => {}, confirm: async () => true },
+      { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
       await previewPlanEdit(dir, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
     );
   const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];

@@ -7,6 +7,7 @@ import { requestHealth, tlsHandshake } from '../../../wizard/store/handshake.js'
 import { checkQuorumWithout, findLeader } from '../../../wizard/store/membership.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
+import { silentReporter } from '../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../wizard/workspace/workspace.js';
 import { appliedCluster } from './cluster.js';
 
@@ -18,7 +19,10 @@ test('a check that is cancelled reports no problem of the cluster, a kit or a ba
   const plan = await previewPlanEdit(dir, (text) => text);
   const signal = AbortSignal.abort();
   const session = { dir, signal, now: () => new Date(), passphrases: noPassphrases };
-  const workspace = openWorkspace({ ...session, say: () => {}, progress: () => {}, confirm: async () => true }, plan);
+  const workspace = openWorkspace(
+    { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
+    plan,
+  );
 
   await withRootClient(plan, dir, async (client) => {
     const members = await client.memberList();

@@ -4,6 +4,7 @@ import { observeCluster } from '../../../wizard/rollout/observe.js';
 import { LocalDriver } from '../../../wizard/runtime/local/driver.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
+import { silentReporter } from '../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../wizard/workspace/workspace.js';
 import { appliedCluster } from './cluster.js';
 
@@ -13,7 +14,10 @@ test('a restart is refused if the leader has failed since it was planned, and th
   const { dir } = cluster;
   const plan = await previewPlanEdit(dir, (text) => text);
   const session = { dir, signal: new AbortController().signal, now: () => new Date(), passphrases: noPassphrases };
-  const workspace = openWorkspace({ ...session, say: () => {}, progress: () => {}, confirm: async () => true }, plan);
+  const workspace = openWorkspace(
+    { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
+    plan,
+  );
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });
   const executor = new RolloutExecutor(workspace, driver, await driver.inspect(), observed);

@@ -4,6 +4,8 @@ import { verifyAccess } from '../../access/verify.js';
 import { importCaHint } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { printPendingAccess } from '../../operations/users/pending-access.js';
+import { reconcileUsersAndReport } from '../../operations/users/reconcile-report.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -11,11 +13,9 @@ import { servesKubernetes, withRootClient } from '../../store/client.js';
 import { adminFiles, adoptedFiles } from '../../workspace/admin-files.js';
 import { isAdopted } from '../../workspace/adoption.js';
 import { confirmLockout, disableAuthHint } from './access/lockout.js';
-import { printPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { reconcileUsersAndReport } from './user/reconcile.js';
 
 function needsRoot(): WizardError {
   const what = 'enabling auth needs a certificate for root, which can only be issued with the CA key';

@@ -1,5 +1,8 @@
+import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
+import { formatNames } from '../../operations/users/reconcile-report.js';
+import type { Plan } from '../../plan/plan.js';
 import { confirmChange } from '../questions/ask.js';
 import type { Context, GlobalOptions } from './command.js';
 
@@ -17,4 +20,20 @@ export async function requireConfirmation(
   if (!terminal.interactive)
     throw usageError("this can't be undone, and there is no terminal to ask for confirmation", '--yes confirms it');
   if (!(await confirmChange(question))) throw new WizardError('cancelled', `cancelled: ${unchanged}`);
+}
+
+/** Asks only at a terminal, because scripts run `apply` without `--yes`. @returns their names @throws WizardError `cancelled` */
+export async function confirmMissingUsers(
+  context: Context,
+  plan: Plan,
+  given: GlobalOptions,
+): Promise<readonly string[]> {
+  const names = await usersMissingFromPlan(plan, context.dir, context.now());
+  if (names.length > 0 && context.terminal.interactive)
+    await requireConfirmation(
+      context,
+      given,
+      `The plan no longer has ${formatNames(names)}. Revoke their certificates? This can't be undone.`,
+    );
+  return names;
 }

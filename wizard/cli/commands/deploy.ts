@@ -5,6 +5,8 @@ import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { applyPlanFiles } from '../../operations/apply/files.js';
+import { printPendingHostChanges } from '../../operations/deliveries/certificates.js';
 import {
   deploy as deployMembers,
   describeDowngrades,
@@ -13,7 +15,11 @@ import {
   writeInstallers,
 } from '../../operations/deploy/deploy.js';
 import { importOtherCaRevocations } from '../../operations/deploy/recover.js';
-import { portalPlacementAdvice } from '../../operations/portal-placement.js';
+import { portalPlacementAdvice } from '../../operations/portal/placement.js';
+import { startPortalOnHost, warnOfPortalError } from '../../operations/portal/start.js';
+import { warnOfMissingUsers } from '../../operations/users/missing.js';
+import { printPendingAccess } from '../../operations/users/pending-access.js';
+import { reconcileUsersAndReport } from '../../operations/users/reconcile-report.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
@@ -24,19 +30,14 @@ import { pluralize } from '../../text/shown.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { confirmChange } from '../questions/ask.js';
-import { printPendingAccess } from './access/pending.js';
-import { applyPlanFiles, applyWholePlan } from './apply.js';
+import { applyWholePlan } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';
 import type { Context } from './command.js';
 import { requireConfirmation } from './confirm.js';
 import { deployRecoverCommand } from './deploy-recover.js';
-import { printPendingHostChanges } from './hosts.js';
 import { type Options, parseReleaseOptions } from './options.js';
 import { readPlan } from './plan-file.js';
-import { startPortalOnHost, warnOfPortalError } from './portal/start.js';
 import { rolloutJson } from './rollout-json.js';
-import { warnOfMissingUsers } from './user/missing.js';
-import { reconcileUsersAndReport } from './user/reconcile.js';
 
 export async function deployCommand(context: Context, given: Options<'deploy'>): Promise<void> {
   const { terminal, dir, now } = context;

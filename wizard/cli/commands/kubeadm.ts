@@ -2,12 +2,12 @@ import { kubeadmVersions } from '#templates';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { addControlPlane } from '../../operations/control-plane.js';
+import { copyToControlPlaneHint, uploadToControlPlane } from '../../operations/deliveries/bundles.js';
+import { createPlanEditOptions } from '../../operations/users/add.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../workspace/control-plane.js';
-import { createPlanEditOptions } from './apply.js';
 import type { Context } from './command.js';
-import { copyToControlPlaneHint, uploadToControlPlane } from './control-plane.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 

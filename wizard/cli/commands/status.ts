@@ -3,8 +3,10 @@ import { buildAccessMatrix } from '../../access/matrix.js';
 import { toUsersAndRoles } from '../../access/users-and-roles.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
+import { printPendingHostChanges } from '../../operations/deliveries/certificates.js';
 import { describeUnplannedMembers, unplannedMembersHint } from '../../operations/members/unplanned.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
+import { warnOfUnfinishedRecovery } from '../../operations/recovery/unfinished.js';
 import { observeServices, serviceFindings } from '../../operations/service-findings.js';
 import {
   collectClusterStatus,
@@ -12,6 +14,8 @@ import {
   isRenewalDue,
   type StatusReport,
 } from '../../operations/status.js';
+import { warnOfMissingUsers } from '../../operations/users/missing.js';
+import { printPendingAccess, readPendingAccessChanges } from '../../operations/users/pending-access.js';
 import { backupSettings, hasHostUpkeep, type Plan, portalUrl } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { savedBackups } from '../../store/backup-files.js';
@@ -19,13 +23,10 @@ import { signingKeyFingerprint } from '../../workspace/dir-copy.js';
 import { readRotationStage } from '../../workspace/rotation-stage.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
 import { writeOutput } from '../output.js';
-import { printPendingAccess, readPendingAccessChanges } from './access/pending.js';
 import type { Context } from './command.js';
-import { printPendingHostChanges } from './hosts.js';
 import { findHostInstallation } from './on-host.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { warnOfUnfinishedRecovery } from './recover/unfinished.js';
 import {
   healthOf,
   sayAlarms,
@@ -36,7 +37,6 @@ import {
   sayTables,
 } from './status-tables.js';
 import { withClient } from './store-connection.js';
-import { warnOfMissingUsers } from './user/missing.js';
 
 async function writePage(
   { terminal, dir, signal, now }: Context,

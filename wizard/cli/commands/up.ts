@@ -1,22 +1,23 @@
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { stopBackgroundPortal } from '../../operations/portal/background.js';
+import { resumePortal } from '../../operations/portal/start.js';
+import { warnOfUnfinishedRecovery } from '../../operations/recovery/unfinished.js';
 import { startCluster as startMembers } from '../../operations/up.js';
+import { warnOfMissingUsers } from '../../operations/users/missing.js';
+import { printPendingAccess } from '../../operations/users/pending-access.js';
+import { reconcileUsersAndReport } from '../../operations/users/reconcile-report.js';
 import type { Plan } from '../../plan/plan.js';
-import { hadBackgroundPortal, stopBackgroundPortal } from '../../portal/background.js';
 import { type StartedMember, stopMembers, stopAllMembers as takeDown } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../workspace/gitignore.js';
 import { membersWithPidFiles } from '../../workspace/pid-files.js';
 import { reportError } from '../report.js';
-import { printPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
 import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import type { Options } from './options.js';
 import { readPlan, requirePlanFile } from './plan-file.js';
-import { warnOfUnfinishedRecovery } from './recover/unfinished.js';
-import { warnOfMissingUsers } from './user/missing.js';
-import { reconcileUsersAndReport } from './user/reconcile.js';
 
 /**
  * Starts the members on this machine, which keep running, and reports broken ones.
@@ -55,13 +56,6 @@ export async function startLocalCluster(
     if (!signal.aborted) throw error;
   }
   return started;
-}
-
-/** Starts the portal again if it has run in the background. The members are useful without it. */
-export async function resumePortal(plan: Plan, context: Context): Promise<void> {
-  if (plan.portal === undefined || !(await hadBackgroundPortal(context.dir))) return;
-  const { startPortal, warnOfPortalError } = await import('./portal/start.js');
-  await startPortal(context, plan, plan.portal).catch(warnOfPortalError(context));
 }
 
 function summary(

@@ -4,7 +4,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
-import { type Member, type NewMember, type Plan, peerUrl } from '../../plan/plan.js';
+import { type Member, type NewMember, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { withRootClient } from '../../store/client.js';
@@ -12,11 +12,10 @@ import { addLearner, tryPromote } from '../../store/membership.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { applyPlanFiles } from '../apply/files.js';
 import { compareMemberLists, describeAbsentMembers } from './unplanned.js';
 
 export interface MembershipOptions {
-  /** Makes DIR match the plan. */
-  readonly applyPlan: (plan: Plan) => Promise<unknown>;
   /** The release for a host that has none installed. */
   readonly release?: ReleaseOptions;
 }
@@ -70,7 +69,7 @@ async function joinCluster(workspace: Workspace, member: Member, options: Member
   const next = plan.members.some(({ name }) => name === member.name)
     ? plan
     : await editPlan(dir, addMemberEdit(member));
-  await options.applyPlan(next);
+  await applyPlanFiles(workspace, next);
   await deployMembershipChange(openWorkspace(workspace, next), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';

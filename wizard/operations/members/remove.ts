@@ -9,8 +9,8 @@ import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../store/memb
 import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { applyPlanFiles } from '../apply/files.js';
 import { startCluster } from '../up.js';
-import type { MembershipOptions } from './add.js';
 import { withMembershipLock } from './add.js';
 import { revokeMemberCertificates } from './revoke.js';
 import { compareMemberLists } from './unplanned.js';
@@ -35,12 +35,12 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
 }
 
 /** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `decommissionMember` */
-export const removeMember = (workspace: Workspace, name: string, options: MembershipOptions): Promise<MemberRemoval> =>
+export const removeMember = (workspace: Workspace, name: string): Promise<MemberRemoval> =>
   withMembershipLock(workspace, async () => {
     requireRemovablePod(workspace.plan, name);
     await ensureQuorum(workspace, name);
     const removal = await decommissionMember(workspace, name);
-    await options.applyPlan(removal.plan);
+    await applyPlanFiles(workspace, removal.plan);
     return removal;
   });
 

@@ -16,6 +16,7 @@ import { rebuildStateSection } from '../../workspace/rebuild-record.js';
 import { readRestoreRecord, recordRollback, writeRestoreRecord } from '../../workspace/restore-record.js';
 import { copyStagedData, deleteRestoredData, isReplacingData } from '../../workspace/staged-data.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { applyPlanFiles } from '../apply/files.js';
 import type { MembershipOptions } from '../members/add.js';
 import { removeFromCluster } from '../members/remove.js';
 import { type RestoreOptions, type RestoreResult, stageRestore } from '../restore.js';
@@ -99,7 +100,7 @@ export class RecoveryRunner {
 
   async #apply(plan: Plan): Promise<void> {
     this.#workspace = openWorkspace(this.#workspace, plan);
-    await this.#options.applyPlan(plan);
+    await applyPlanFiles(this.#workspace, plan);
     this.#isApplied = true;
     this.#opened = undefined;
   }

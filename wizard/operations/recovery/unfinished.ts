@@ -1,3 +1,4 @@
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
@@ -24,4 +25,13 @@ export async function findUnfinishedRecovery(
     return 'an interrupted recovery has not raised the revision for Kubernetes';
   const awaited = (await membersAwaitingRebuild(plan, dir)).map(({ name }) => name);
   return awaited.length === 0 ? undefined : `an interrupted recovery has taken ${awaited.join(', ')} out of the plan`;
+}
+
+export async function warnOfUnfinishedRecovery(
+  session: Session,
+  plan: Plan,
+  absent?: readonly string[],
+): Promise<void> {
+  const what = await findUnfinishedRecovery(plan, session, absent);
+  if (what !== undefined) session.report.warn(`${what}; to repair it: ${command('recover')}`);
 }

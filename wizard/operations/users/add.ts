@@ -12,18 +12,25 @@ import { withRootClient } from '../../store/client.js';
 import type { AuthorityContext } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import type { Session } from '../../workspace/session.js';
+import { applyPlanFiles } from '../apply/files.js';
 import { certificatesOutsideKit } from './certificates.js';
 import { addUserAccess, updateGrants } from './grants.js';
-import { type RevokedUsers, revokeFormerHolders } from './revoke.js';
+import { printRevokedUsers } from './reconcile-report.js';
+import { revokeFormerHolders } from './revoke.js';
 
 export interface PlanEditOptions extends AuthorityContext {
   readonly now: Date;
   readonly signal: AbortSignal;
-  /** Makes DIR match the plan, of which only these users changed. */
-  readonly match: (plan: Plan, users: readonly string[]) => Promise<unknown>;
-  /** Reports that certificates of earlier users with the same names were revoked. */
-  readonly onFormerHolders?: (plan: Plan, revoked: RevokedUsers) => Promise<void>;
+  readonly session: Session;
 }
+
+/** The whole edit counts as made at one time. */
+export const createPlanEditOptions = (session: Session): PlanEditOptions & Omit<Session, 'now'> => ({
+  ...session,
+  now: session.now(),
+  session,
+});
 
 type NonEmpty<T> = readonly [T, ...T[]];
 
@@ -41,7 +48,7 @@ export interface AddedUser {
  * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
  */
 export async function addUsers(options: PlanEditOptions, users: NonEmpty<User>): Promise<NonEmpty<AddedUser>> {
-  const { dir, signal, match } = options;
+  const { dir, signal, session } = options;
   for (const { name } of users) {
     const finding = userNameRule(name);
     if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
@@ -50,10 +57,7 @@ export async function addUsers(options: PlanEditOptions, users: NonEmpty<User>):
   return withLock(dir, { signal }, async () => {
     await revokeAccessOfReusedNames(options, addUsersEdit(users), users, 'portal');
     const plan = await editPlan(dir, addUsersEdit(users), invalidUserError);
-    await match(
-      plan,
-      users.map(({ name }) => name),
-    );
+    await applyPlanFiles(session, plan, { users: users.map(({ name }) => name) });
     const [first, ...others] = users;
     const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(plan, first, options)];
     for (const user of others) added.push(await addUserToStore(plan, user, options));
@@ -93,7 +97,7 @@ export async function revokeAccessOfReusedNames(
   await requireCa(before, options.dir);
   const names = users.map(({ name }) => name);
   for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
-    await options.onFormerHolders?.(before, revoked);
+    await printRevokedUsers(options.session, before, revoked, 'earlier users with the same name');
 }
 
 export const addUsersEdit =

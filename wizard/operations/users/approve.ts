@@ -26,6 +26,7 @@ import { quoteIfNeeded, quoteValue } from '../../text/shown.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { applyPlanFiles } from '../apply/files.js';
 import {
   type AddedUser,
   addUserToPlanText,
@@ -75,7 +76,7 @@ export async function approveCsr(options: ApproveOptions): Promise<Approved> {
     await revokeAccessOfReusedNames(options, edit, [user], 'portal');
     await placeRequest(dir, user.name, csr);
     const plan = await editPlan(dir, edit, invalidUserError);
-    await options.match(plan, [user.name]);
+    await applyPlanFiles(options.session, plan, { users: [user.name] });
     const added = await addUserToStore(plan, user, options);
     if (added.store.reached) await recordUserGrants(options, plan, [user]);
     return { ...added, ...fingerprintsOf(csr) };

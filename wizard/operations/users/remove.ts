@@ -18,6 +18,7 @@ import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { applyPlanFiles } from '../apply/files.js';
 import { isUnreachable, type PlanEditOptions } from './add.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
 import { deleteRemovalRecord, revokeUsers } from './revoke.js';
@@ -67,7 +68,7 @@ export const removeUser = (options: RemoveUserOptions, plan: Plan): Promise<User
 const nothingRevoked = { result: [], later: [], listed: undefined, delivered: [], complete: true } as const;
 
 async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
-  const { dir, name, now, passphrases, match, workspace } = options;
+  const { dir, name, now, passphrases, session, workspace } = options;
   const edit: PlanEdit = (text) => withoutUser(text, name);
   await previewPlanEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
@@ -98,7 +99,7 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   const admittedBy = authIsOn ? [] : await findMembersAcceptingUser(name, plan, dir, options.signal);
   const next = await editPlan(dir, edit);
   const kit = await moveToRetired(dir, kitFolder(name), now);
-  await match(next, [name]);
+  await applyPlanFiles(session, next, { users: [name] });
   await syncPortalRecords(next, dir, now);
   return {
     revoked,

@@ -14,6 +14,7 @@ import { parseExpiry } from '../../plan/until.js';
 import { didYouMean } from '../../text/nearest.js';
 import { quoteValue } from '../../text/shown.js';
 import { editPlan } from '../../workspace/plan-store.js';
+import { applyPlanFiles } from '../apply/files.js';
 import { changeStoreAsRoot, requireRole } from '../roles.js';
 import { invalidAnswerError, invalidUserError, type PlanEditOptions } from './add.js';
 import { updateGrants } from './grants.js';
@@ -76,7 +77,7 @@ export async function changeUserRole(
   before: Plan,
   change: RoleChange,
 ): Promise<readonly string[]> {
-  const { dir, now, signal, match } = options;
+  const { dir, now, signal, session } = options;
   const { user: name, role, kind } = change;
   if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
   const isKnown = (await openHistoryFile(dir).read()).some((event) => event.user === name && event.role === role);
@@ -86,7 +87,7 @@ export async function changeUserRole(
   const user = planned && changedUser(planned, change);
   const plan = user === undefined ? before : await editPlan(dir, (text) => withGrants(text, user), invalidUserError);
   if (user === undefined || kind === 'revoked') await recordRequested(options, plan, change);
-  if (user !== undefined) await match(plan, [name]);
+  if (user !== undefined) await applyPlanFiles(session, plan, { users: [name] });
   const filter = { level: kind === 'granted' ? 'add' : 'exact', users: [name], roles: [role] } as const;
   return changeStoreAsRoot(plan, dir, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {

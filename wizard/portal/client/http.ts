@@ -4,8 +4,8 @@ import { X509Certificate } from 'node:crypto';
 import { type RequestOptions, request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors/errors.js';
+import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
 import { readAtMost } from '../../text/input.js';
-import { type PortalAddress, publicKeyPin } from '../contact.js';
 import { proxyAgentFor } from '../proxy.js';
 
 const timeoutMs = 30_000;

@@ -17,8 +17,8 @@ import {
   writeNewFile,
 } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import type { PortalAddress } from '../../operations/portal/contact.js';
 import { userNameRule } from '../../plan/rules.js';
-import type { PortalAddress } from '../contact.js';
 import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
 import type { InvitationProof } from '../enrolment/invitation.js';
 import { requestPortalJson } from './http.js';

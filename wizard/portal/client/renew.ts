@@ -13,8 +13,8 @@ import {
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
+import { type PortalAddress, parsePortalAddress, portalLink } from '../../operations/portal/contact.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
-import { type PortalAddress, parsePortalAddress, portalLink } from '../contact.js';
 import { renewalScripts } from '../kit.js';
 import {
   type KitUpdate,

@@ -2,8 +2,8 @@
 
 import { readPrivateKey, readText } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import type { PortalAddress } from '../../operations/portal/contact.js';
 import { findKit } from '../../operations/users/kit-folder.js';
-import type { PortalAddress } from '../contact.js';
 import { noncePath, type RoleRequest, roleRequestPath, roleRequestText, signText } from '../signed-renewal.js';
 import { parseResponse, requestPortalJson, sendPortalRequest } from './http.js';
 

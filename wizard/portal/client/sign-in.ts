@@ -1,4 +1,4 @@
-import type { PortalAddress } from '../contact.js';
+import type { PortalAddress } from '../../operations/portal/contact.js';
 import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
 import { requestPortalJson } from './http.js';
 

@@ -9,7 +9,7 @@ import { listDevices } from '../../access/records/devices.js';
 import type { InvitationWithId } from '../../access/records/invitations.js';
 import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors/errors.js';
-import { basePathOf } from '../contact.js';
+import { basePathOf } from '../../operations/portal/contact.js';
 import { approveInvitation, withdrawInvitation } from '../decisions.js';
 import { sanitizeText } from '../enrolment/enrolment.js';
 import { maxReasonLength, parseEndDate } from '../enrolment/request.js';

@@ -3,14 +3,14 @@
 import { dailyRenewalCommands } from '#templates';
 import { storeCallOptions } from '../../access/records/sealed.js';
 import { readRolePermissions } from '../../access/rights.js';
+import { basePathOf, portalLink } from '../../operations/portal/contact.js';
+import { joinCommandLine } from '../../operations/portal/script.js';
 import { html, type Markup, renderPage } from '../../pages/page.js';
-import { basePathOf, portalLink } from '../contact.js';
 import type { PortalContext } from '../context.js';
 import { maxReasonLength, requestsDisabledError } from '../enrolment/request.js';
 import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
-import { joinCommandLine } from '../script.js';
 
 /** Sent with every page: only the portal's own script runs, and no other site can show the page in a frame. */
 export const contentSecurityPolicy = [

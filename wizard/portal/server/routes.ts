@@ -10,11 +10,11 @@ import {
   signInDigest,
 } from '../../access/records/exchange.js';
 import { WizardError } from '../../errors/errors.js';
+import { joinScript } from '../../operations/portal/script.js';
 import { streamTar, type TarEntry } from '../../packaging/tar.js';
 import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
 import type { Requester } from '../enrolment/request.js';
 import { EnrolmentError } from '../refused.js';
-import { joinScript } from '../script.js';
 import { noncePath, roleRequestPath, roleRequestText, signedRenewalPath } from '../signed-renewal.js';
 import { adminRoutes } from './admin-routes.js';
 import { joinPage, requestPage, startPage } from './pages.js';

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { portalLink } from '../../../../wizard/portal/contact.js';
+import { portalLink } from '../../../../wizard/operations/portal/contact.js';
 import { judge } from '../../../judges.js';
 import { freePort } from '../../../ports.js';
 import { shell } from '../../../shell.js';

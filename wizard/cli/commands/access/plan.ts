@@ -12,6 +12,7 @@ import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/users/reconcile-report.js';
 import type { Plan } from '../../../plan/plan.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
 import { printPlanFinding } from '../../report.js';
@@ -19,7 +20,6 @@ import type { Context } from '../command.js';
 import { type Options, resolveOptionalPath } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { type Connection, parseEndpointsOption, withStore } from '../store-connection.js';
-import { reconcileUsersAndReport, revokePrunedUsers } from '../user/reconcile.js';
 import { formatChangeCounts, showChanges } from './show.js';
 
 export async function accessPlanCommand(context: Context, given: Options<'access plan'>): Promise<ExitCode> {

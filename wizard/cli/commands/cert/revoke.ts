@@ -14,7 +14,6 @@ import { certificateDeviceId } from '../../../access/records/devices.js';
 import type { IssuedCertificate } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
-import type { RevocationResult } from '../../../certificates/revoking.js';
 import {
   findSameKeyCertificates,
   inspectCrlCopies,
@@ -24,9 +23,8 @@ import {
 } from '../../../certificates/revoking.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
+import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { runtimeFor } from '../../../runtime/runtimes.js';
-import { pluralize } from '../../../text/shown.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
@@ -203,21 +201,4 @@ export async function certCrlCommand(context: Context, given: Options<'cert crl'
   }));
   if (given.json === true) terminal.json(shown);
   else terminal.table(rowsOf(shown, context.now()));
-}
-
-/** Says what was done with the revocation list, and what to copy to other hosts. */
-export async function describeCrlDistribution(
-  plan: Plan,
-  dir: string,
-  { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,
-): Promise<readonly string[]> {
-  const made = listed === undefined ? [] : [`the revocation list has ${pluralize(listed, 'entry', 'entries')}`];
-  if (delivered.length === 0) return made;
-  return [
-    ...made,
-    ...(await runtimeFor(plan).driver.describeCrlCopies(
-      dir,
-      delivered.map(({ member }) => member),
-    )),
-  ];
 }

@@ -3,6 +3,7 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
+import { requireNoMissingUsers } from '../../../operations/users/missing.js';
 import type { Plan } from '../../../plan/plan.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import {
@@ -16,7 +17,6 @@ import { confirmChange } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { requireNoMissingUsers } from '../user/missing.js';
 import {
   afterLeakLines,
   clientRotationInstructions,

@@ -3,6 +3,7 @@ import { isFolder } from '#pki';
 import { ledgerEntryName } from '../../../certificates/find.js';
 import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/renew/held.js';
 import { command } from '../../../errors/hints.js';
+import { copyToControlPlaneHint, restartApiServerHint } from '../../../operations/deliveries/bundles.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { findUnreplacedCertificates } from '../../../operations/rotation/old-certificates.js';
 import { apiServerUser } from '../../../plan/applications.js';
@@ -13,7 +14,6 @@ import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } fro
 import { issuedFolder, kubeadmFolder, pkiFolder } from '../../../workspace/layout.js';
 import { rotationReplacesKeys, serverCaFolder } from '../../../workspace/rotation-stage.js';
 import type { Context } from '../command.js';
-import { copyToControlPlaneHint, restartApiServerHint } from '../control-plane.js';
 import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.js';
 
 // What `cert rotate-ca` tells the operator about clients.

@@ -8,6 +8,7 @@ import { describeMemberRemoval, removeMember } from '../../../operations/members
 import { replaceMember } from '../../../operations/members/replace.js';
 import { mayRollBack } from '../../../operations/recovery/recover.js';
 import { findTimerObstacles } from '../../../operations/upkeep/renewal.js';
+import { reconcileUsersAndReport } from '../../../operations/users/reconcile-report.js';
 import { applicationOf } from '../../../plan/applications.js';
 import { kitUsersOf, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
@@ -18,7 +19,6 @@ import { openWorkspace } from '../../../workspace/workspace.js';
 import { confirmChange } from '../../questions/ask.js';
 import { canDeployOverSsh } from '../../questions/last-steps.js';
 import { parseMemberLine } from '../../questions/member-line.js';
-import { applyPlanFiles } from '../apply.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
@@ -26,7 +26,6 @@ import { type Options, parseReleaseOptions } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { printRecovery, sayRevision } from '../recover/review.js';
 import { withClient } from '../store-connection.js';
-import { reconcileUsersAndReport } from '../user/reconcile.js';
 import { memberOnServer, readReplacement, refuseUsedAddress } from './address.js';
 
 /** `quorate member list` */
@@ -51,13 +50,12 @@ export async function addMemberCommand(context: Context, given: Options<'member 
   const typed = isLogin(address) ? undefined : parseMemberLine(`${name} ${address}`);
   const plan = await readPlan(context);
   const member = typed ?? (await memberOnServer(context, plan, name, address));
-  const added = await addMember(openWorkspace(context, plan), member, membershipOptions(context, given));
+  const added = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
   await printNewEndpoints(context, plan);
   return concludeAdding(context, given, member.name, added);
 }
 
-const membershipOptions = (context: Context, given: Omit<Options<'member add'>, 'address'>): MembershipOptions => ({
-  applyPlan: (plan) => applyPlanFiles(context, plan),
+const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): MembershipOptions => ({
   release: parseReleaseOptions(given),
 });
 
@@ -117,8 +115,8 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
   );
   const plan = await readPlan(context);
   checkName(name);
-  const options = membershipOptions(context, given);
-  const removal = await removeMember(openWorkspace(context, plan), name, options);
+  const options = membershipOptions(given);
+  const removal = await removeMember(openWorkspace(context, plan), name);
   const { revoked, data, wasLive } = removal;
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   else for (const line of describeMemberRemoval(name, removal)) terminal.say(line);
@@ -143,7 +141,7 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
   checkName(name);
   let isRolledBack = await hasRestoredAccess(context.dir);
   const added = await replaceMember(openWorkspace(context, plan), member, {
-    ...membershipOptions(context, given),
+    ...membershipOptions(given),
     async review(recovery) {
       if (!mayRollBack(recovery)) return;
       printRecovery(context.terminal, recovery);

@@ -6,18 +6,18 @@ import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
+import { readPortalEndpoint } from '../../../operations/portal/contact.js';
+import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
+import { createPlanEditOptions } from '../../../operations/users/add.js';
+import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
 import { revokeDevice } from '../../../operations/users/revoke.js';
-import { readPortalEndpoint } from '../../../portal/contact.js';
-import { scriptUpgradeCommand } from '../../../portal/script.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';
-import { createPlanEditOptions } from '../apply.js';
-import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { portalUnreachableWarning } from '../user/reconcile.js';
 
 const shortId = ({ id }: Device): string => id.slice(0, 8);
 const title = (device: Device): string =>

@@ -1,7 +1,7 @@
 // What `quorate invite` prints for one user.
 
+import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
-import type { PortalEndpoint } from '../../../portal/contact.js';
 import { currentTransport } from '../../../store/transport.js';
 import type { Terminal } from '../../terminal.js';
 import { formatGrantExpiry } from '../until.js';

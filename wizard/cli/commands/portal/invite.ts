@@ -3,11 +3,13 @@ import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning, synchronizePortal } from '../../../access/records/synchronize.js';
 import { command, renderCommand } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
+import { joinCommandLine } from '../../../operations/portal/script.js';
 import { startPortalWords } from '../../../operations/service-findings.js';
-import { authDisabledWarning } from '../../../operations/users/add.js';
+import { authDisabledWarning, createPlanEditOptions } from '../../../operations/users/add.js';
 import { ownersOutsidePlan } from '../../../operations/users/name-owner.js';
+import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
-import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
 import {
   addPortal,
   type CreatedInvitation,
@@ -17,7 +19,6 @@ import {
   parseLinkLifetime,
 } from '../../../portal/invite.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
-import { joinCommandLine } from '../../../portal/script.js';
 import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
@@ -26,8 +27,6 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { requirePlanFile } from '../plan-file.js';
 import { explainGrantExpiry, parseUntilOption } from '../until.js';
-import { createAddUserOptions } from '../user/add.js';
-import { portalUnreachableWarning } from '../user/reconcile.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 
@@ -76,15 +75,15 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
       : named;
   // A rejected invitation must not add or start a portal.
   if (before.portal === undefined || isGuided) await checkInvitees(dir, invitees, context.now());
-  const starter = isGuided ? await import('./start.js') : undefined;
+  const starter = isGuided ? await import('./offer.js') : undefined;
   const plan = await addPortal(
-    createAddUserOptions(context),
+    createPlanEditOptions(context),
     before.portal === undefined ? await starter?.placeNewPortal(before) : {},
   );
   const { portal } = plan;
   if (portal === undefined) throw new Error('the plan has no portal');
   await starter?.offerToStartPortal(context, plan, portal);
-  const options = createAddUserOptions(context);
+  const options = createPlanEditOptions(context);
   const approve = given.approve === true;
   const { invited, ends, authIsOn, complete, hasPortalAnswered } = await inviteUsers({
     ...options,

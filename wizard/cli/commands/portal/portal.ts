@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { journalFolderIn } from '../../../access/records/journal.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { portalPlacementAdvice } from '../../../operations/portal-placement.js';
+import { portalPlacementAdvice } from '../../../operations/portal/placement.js';
 import type { Plan } from '../../../plan/plan.js';
 import { Portal } from '../../../portal/server/portal.js';
 import { servePortal } from '../../../portal/server/server.js';
@@ -43,7 +43,7 @@ async function prepare(context: Context, given: Options<'portal'>): Promise<{ pl
   const { requirePlanFile } = await import('../plan-file.js');
   await requirePlanFile(context);
   const { addPortal } = await import('../../../portal/invite.js');
-  const { createPlanEditOptions } = await import('../apply.js');
+  const { createPlanEditOptions } = await import('../../../operations/users/add.js');
   const plan = await addPortal(createPlanEditOptions(context), { host: given.host });
   const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan);
   if (advice !== undefined) context.terminal.warn(advice);
@@ -56,6 +56,6 @@ async function detach(context: Context, given: Options<'portal'>): Promise<void>
   const { plan } = await prepare(context, given);
   if (plan.portal === undefined || plan.portal.member !== undefined)
     throw usageError(`the portal runs on the host of ${plan.portal?.member}`, `${command('deploy')} starts it`);
-  await (await import('./start.js')).startPortal(context, plan, plan.portal);
+  await (await import('../../../operations/portal/start.js')).startPortal(context, plan, plan.portal);
   context.terminal.next('to stop it, and any members on this machine', command('down'));
 }

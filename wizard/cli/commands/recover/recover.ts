@@ -3,24 +3,23 @@ import { ClusterError } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { printPendingHostChanges, uploadCertificates } from '../../../operations/deliveries/certificates.js';
+import { resumePortal } from '../../../operations/portal/start.js';
 import { chooseBackup, removeDecryptedBackup } from '../../../operations/recovery/backup.js';
 import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
+import { reconcileUsersAndReport } from '../../../operations/users/reconcile-report.js';
 import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { backupFolder } from '../../../store/backup-files.js';
 import { verifyWrites } from '../../../store/verify-writes.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
-import { applyPlanFiles } from '../apply.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
-import { printPendingHostChanges, uploadCertificates } from '../hosts.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
 import { type Options, parseReleaseOptions } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { resumePortal } from '../up.js';
-import { reconcileUsersAndReport } from '../user/reconcile.js';
 import { readReplacements } from './replacements.js';
 import { printRecovery, sayRevision } from './review.js';
 
@@ -67,7 +66,6 @@ export async function recoverWithReview(
       ...choices,
       onlyNamed: false,
       dryRun,
-      applyPlan: (changed) => applyPlanFiles(context, changed),
       release: parseReleaseOptions(given),
       async review(recovery) {
         printRecovery(terminal, recovery);

@@ -3,27 +3,23 @@ import { isFolder, PkiError, pathExists } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { type AddedUser, addUsers, authDisabledWarning, notInStoreHint } from '../../../operations/users/add.js';
+import {
+  type AddedUser,
+  addUsers,
+  authDisabledWarning,
+  createPlanEditOptions,
+  notInStoreHint,
+} from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
 import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
-import type { RevokedUsers } from '../../../operations/users/revoke.js';
-import type { Plan, User } from '../../../plan/plan.js';
+import type { User } from '../../../plan/plan.js';
 import { kitFolder } from '../../../workspace/layout.js';
-import { createPlanEditOptions } from '../apply.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan, requirePlanFile } from '../plan-file.js';
 import { approvePendingRequest } from '../portal/decisions.js';
 import { explainGrantExpiry, parseUntilOption } from '../until.js';
 import { confirmKeyFingerprint } from './agree.js';
-import { printRevokedUsers } from './reconcile.js';
-
-/** Builds the options for adding a user from a command's context. */
-export const createAddUserOptions = (context: Context) => ({
-  ...createPlanEditOptions(context),
-  onFormerHolders: (plan: Plan, revoked: RevokedUsers) =>
-    printRevokedUsers(context, plan, revoked, 'earlier users with the same name'),
-});
 
 function warnOfAuth({ terminal }: Context, { user, store }: AddedUser): void {
   if (store.reached && !store.authIsOn) terminal.warn(authDisabledWarning(user.name));
@@ -41,7 +37,7 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   const packs = packsOf(names, given);
   // Checked before anything is changed.
   for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
-  const added = await addUsers(createAddUserOptions(context), [first, ...more]);
+  const added = await addUsers(createPlanEditOptions(context), [first, ...more]);
   for (const each of added) warnOfAuth(context, each);
   if (until !== undefined) await explainGrantExpiry(context, added[0].plan);
   const passphrases =
@@ -120,7 +116,7 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   const csr = await readCsrFile(file);
   for (const line of describeCsr(csr)) terminal.say(line);
   await confirmKeyFingerprint(context, given, csr, roles);
-  const approved = await approveRequest({ ...createAddUserOptions(context), csr, roles });
+  const approved = await approveRequest({ ...createPlanEditOptions(context), csr, roles });
   warnOfAuth(context, approved);
   const { user, fingerprint, spoken } = approved;
   if (given.json === true) return terminal.json({ ...addedJson(context, approved), fingerprint, spoken });

@@ -1,8 +1,8 @@
 import { engineFor } from '../../../engine/engines.js';
+import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
 import type { Plan } from '../../../plan/plan.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
-import { createPlanEditOptions } from '../apply.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';

@@ -5,8 +5,11 @@ import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
+import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { certificatesIssuedTo, validUserCertificates } from '../../../operations/users/certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
+import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
 import { removeUser, type UserRemoval } from '../../../operations/users/remove.js';
 import { kitUsersOf, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
@@ -14,13 +17,10 @@ import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
-import { createPlanEditOptions } from '../apply.js';
-import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { portalUnreachableWarning } from './reconcile.js';
 
 export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<void> {
   const { terminal, dir } = context;

@@ -2,9 +2,9 @@
 
 import { join } from 'node:path';
 import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { findExistingPortalFolder } from '../access/records/existing-portal.js';
-import type { Plan } from '../plan/plan.js';
-import { portalFiles, portalFolder } from '../workspace/layout.js';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
+import type { Plan } from '../../plan/plan.js';
+import { portalFiles, portalFolder } from '../../workspace/layout.js';
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
 export async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {

@@ -1,17 +1,16 @@
 import { currentUsername } from '#pki';
-import { command } from '../../../errors/hints.js';
-import { reconcileUsers, type UserReconcileResult } from '../../../operations/users/reconcile.js';
-import { type RevokedUsers, readmitUsers, revokeUsers } from '../../../operations/users/revoke.js';
-import { type Plan, usersOf } from '../../../plan/plan.js';
-import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
-import { describeCrlDistribution } from '../cert/revoke.js';
-import type { Context } from '../command.js';
-import { uploadCertificates } from '../hosts.js';
+import { command } from '../../errors/hints.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { pluralize, quoteIfNeeded } from '../../text/shown.js';
+import type { Session } from '../../workspace/session.js';
+import { describeCrlDistribution, uploadCertificates } from '../deliveries/certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';
+import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
+import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
 // User maintenance steps that several commands run, with their output.
 
-export const userJob = ({ dir, now, signal, passphrases }: Context, plan: Plan) => ({
+export const userJob = ({ dir, now, signal, passphrases }: Session, plan: Plan) => ({
   dir,
   plan,
   now: now(),
@@ -31,22 +30,22 @@ export function formatNames(names: readonly string[]): string {
  * @param updatesPortal whether to upload the roles of groups to a portal that lacks them
  */
 export async function reconcileUsersAndReport(
-  context: Context,
+  session: Session,
   plan: Plan,
   { updatesPortal = false } = {},
 ): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
-  const { terminal } = context;
-  const result = await reconcileUsers({ ...userJob(context, plan), author: currentUsername() });
+  const { report } = session;
+  const result = await reconcileUsers({ ...userJob(session, plan), author: currentUsername() });
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
-    if (names.length > 0) terminal.say(line(formatNames(names)));
+    if (names.length > 0) report.say(line(formatNames(names)));
   };
   if (result.unchecked)
-    terminal.warn(`the store could not be checked for removed users; once it is healthy: ${command('apply')}`);
+    report.warn(`the store could not be checked for removed users; once it is healthy: ${command('apply')}`);
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `revoked roles inherited from removed users of the same name: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
-  for (const line of await describeCrlDistribution(plan, context.dir, list)) terminal.say(line);
+  for (const line of await describeCrlDistribution(plan, session.dir, list)) report.say(line);
   say(
     result.missing,
     (names) => `users of the plan are missing in the store: ${names}; to add them: ${command('access apply')}`,
@@ -57,7 +56,7 @@ export async function reconcileUsersAndReport(
   );
   say(result.caughtUp, (names) => `restored the roles that the history has for: ${names}`);
   for (const { user, role = '' } of result.expired)
-    terminal.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
+    report.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
   const blocked = result.groupRoles
     .map(({ name }) => name)
@@ -75,20 +74,20 @@ export async function reconcileUsersAndReport(
     result.unknownGroups,
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
   );
-  if (list.delivered.length > 0) await uploadCertificates(context, plan);
+  if (list.delivered.length > 0) await uploadCertificates(session, plan);
   const upload =
     updatesPortal && result.reached && plan.portal?.signIn !== undefined
-      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(context, plan, result.signInOutdated)
+      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(session, plan, result.signInOutdated)
       : 'skipped';
   // Until the upload, the portal may have granted the previous roles again.
-  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(context, plan)), upload };
-  if (result.signInUnapplied) terminal.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
+  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(session, plan)), upload };
+  if (result.signInUnapplied) report.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
   else if (result.signInOutdated) {
     const remedy =
       plan.portal?.member === undefined
         ? `${command('apply')}, and copy its folder again if it runs elsewhere`
         : command('deploy');
-    terminal.warn(
+    report.warn(
       `the portal still uses the previous portal.signIn, and grants the previous roles again at each check until it is updated: ${remedy}`,
     );
   }
@@ -100,30 +99,30 @@ export async function reconcileUsersAndReport(
  * @param declared the users that `--file` declares, who may have been removed before
  */
 export async function revokePrunedUsers(
-  context: Context,
+  session: Session,
   plan: Plan,
   pruned: readonly string[],
   declared: readonly string[] = [],
 ): Promise<void> {
-  await readmitUsers(userJob(context, plan), declared);
+  await readmitUsers(userJob(session, plan), declared);
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   const names = pruned.filter((name) => !planned.has(name));
   if (names.length === 0) return;
-  const revoked = await revokeUsers(userJob(context, plan), names, true);
+  const revoked = await revokeUsers(userJob(session, plan), names, true);
   if (revoked.result.length > 0 || !revoked.complete)
-    await printRevokedUsers(context, plan, revoked, 'not in the plan');
-  if (revoked.delivered.length > 0) await uploadCertificates(context, plan);
+    await printRevokedUsers(session, plan, revoked, 'not in the plan');
+  if (revoked.delivered.length > 0) await uploadCertificates(session, plan);
 }
 
 export async function printRevokedUsers(
-  { terminal, dir }: Context,
+  { report, dir }: Session,
   plan: Plan,
   revoked: RevokedUsers,
   reason: string,
 ): Promise<void> {
-  terminal.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
-  for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
-  if (!revoked.complete) terminal.warn(portalUnreachableWarning());
+  report.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
+  for (const line of await describeCrlDistribution(plan, dir, revoked)) report.say(line);
+  if (!revoked.complete) report.warn(portalUnreachableWarning());
 }
 
 export const portalUnreachableWarning = (): string =>

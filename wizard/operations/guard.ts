@@ -8,19 +8,26 @@ import { updateBundles } from '../artifacts/bundles.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
+import type { GuardOptions } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
 import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
+import type { Session } from '../workspace/session.js';
 import { migrateState } from '../workspace/state.js';
-import type { Context, GlobalOptions, ParsedCommand } from './commands/command.js';
-import { deliverBundles, readBundleState, uploadCertificates } from './commands/hosts.js';
-import type { Options } from './commands/options.js';
+import { deliverBundles, readBundleState } from './deliveries/bundles.js';
+import { uploadCertificates } from './deliveries/certificates.js';
 
-export type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
-
-/** The options that the guard honours, in any command that has them. */
-export type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'>;
+/** What an operation may change. The command catalogue documents these fields. */
+export interface ChangeEffects {
+  readonly name: string;
+  readonly changesDir?: boolean;
+  readonly changesCluster?: boolean;
+  readonly changesLedger?: boolean;
+  readonly hosts?: GuardOptions['hosts'] | undefined;
+  readonly dryRun?: boolean;
+  readonly replaceCa?: boolean;
+}
 
 /** Undefined for a missing or invalid plan, which the command reports if it needs one. */
 async function validPlan(dir: string): Promise<Plan | undefined> {
@@ -32,83 +39,74 @@ async function validPlan(dir: string): Promise<Plan | undefined> {
   }
 }
 
-const applies = (effect: ParsedCommand['changesDir'], given: GlobalOptions): boolean =>
-  typeof effect === 'function' ? effect(given) : effect === true;
-
 /** Set while a command runs whose DIR was checked. The wizard may run another one within it. */
 const checked = new AsyncLocalStorage<true>();
 
 async function fromCurrentDir(
-  command: Effects,
-  context: Context,
-  given: GuardedOptions,
+  session: Session,
+  effects: ChangeEffects,
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
-  const { dir, signal, terminal } = context;
+  const { dir, signal, report } = session;
   const plan = await validPlan(dir);
   if (plan === undefined || checked.getStore()) return run();
   currentSshPool()?.allowTunnels(plan, dir);
-  const hosts = command.hosts?.(given) ?? 'check';
+  const hosts = effects.hosts ?? 'check';
   const options = {
     dir,
     signal,
     hosts,
-    replaceCa: given.replaceCa === true,
-    warn: (text: string) => terminal.warn(text),
+    replaceCa: effects.replaceCa === true,
+    warn: (text: string) => report.warn(text),
     readPlan: () => validPlan(dir),
   };
   const guarded = (): Promise<ExitCode> =>
     runtimeFor(plan).driver.guard(options, async () => {
       // Stopping members has to work with damaged state, too.
-      if (given.dryRun !== true && command.name !== 'down') {
+      if (effects.dryRun !== true && effects.name !== 'down') {
         await migrateState(dir);
         // `pull` replaces the plan.
-        if (plan.portal !== undefined && command.name !== 'pull')
-          await (await import('../operations/users/name-owner.js')).refuseTakenNames(plan, dir, context.now());
+        if (plan.portal !== undefined && effects.name !== 'pull')
+          await (await import('./users/name-owner.js')).refuseTakenNames(plan, dir, session.now());
       }
       return hosts === 'none' ? run() : checked.run(true, run);
     });
   if (plan.admins === undefined || hosts === 'none') return guarded();
-  const { withSharedDir, supersedeHostDirCopies } = await import('../operations/sharing/share.js');
+  const { withSharedDir, supersedeHostDirCopies } = await import('./sharing/share.js');
   if (options.replaceCa) await supersedeHostDirCopies(dir);
   const sharing = {
-    command: command.name,
+    command: effects.name,
     isDeployment: hosts === 'deploy',
-    isReadOnly: given.dryRun === true,
+    isReadOnly: effects.dryRun === true,
     readPlan: options.readPlan,
   };
-  return withSharedDir(context, plan, sharing, guarded);
+  return withSharedDir(session, plan, sharing, guarded);
 }
 
 /** @throws WizardError `busy`, `stale-dir`, `host-unfit`, and what `run` throws */
 export async function guardChange(
-  command: Effects,
-  context: Context,
-  given: GuardedOptions,
+  session: Session,
+  effects: ChangeEffects,
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
-  const { dir, signal } = context;
+  const { dir, signal } = session;
   // Also after a failure: a revocation may have been recorded.
   const updateFiles = async (): Promise<void> => {
     const plan = await validPlan(dir);
-    if (plan !== undefined && given.dryRun !== true) await updateBundles(plan, dir);
+    if (plan !== undefined && effects.dryRun !== true) await updateBundles(plan, dir);
   };
   const runAndUpload = async (): Promise<ExitCode> => {
     const before = await readBundleState(dir);
     const code = await run().finally(updateFiles);
     const plan = code === exitCodes.done || code === exitCodes.pending ? await validPlan(dir) : undefined;
-    if (plan === undefined || command.hosts !== undefined) return code;
-    if (code === exitCodes.done) await uploadCertificates(context, plan);
-    await deliverBundles(context, plan, before);
+    if (plan === undefined || effects.hosts !== undefined) return code;
+    if (code === exitCodes.done) await uploadCertificates(session, plan);
+    await deliverBundles(session, plan, before);
     return code;
   };
   // Without a plan there is nothing to protect, and the command says so.
-  if (applies(command.changesDir, given) && existsSync(join(dir, planFile)))
-    return withLock(dir, { command: command.name, signal }, () =>
-      fromCurrentDir(command, context, given, runAndUpload),
-    );
-  const isShared = command.changesLedger === true && (await validPlan(dir))?.admins !== undefined;
-  return isShared || applies(command.changesCluster, given) || applies(command.changesDir, given)
-    ? fromCurrentDir(command, context, given, run)
-    : run();
+  if (effects.changesDir && existsSync(join(dir, planFile)))
+    return withLock(dir, { command: effects.name, signal }, () => fromCurrentDir(session, effects, runAndUpload));
+  const isShared = effects.changesLedger === true && (await validPlan(dir))?.admins !== undefined;
+  return isShared || effects.changesCluster || effects.changesDir ? fromCurrentDir(session, effects, run) : run();
 }

@@ -1,10 +1,10 @@
-import { findExistingPortalFolder } from '../../../access/records/existing-portal.js';
-import { synchronizePortal } from '../../../access/records/synchronize.js';
-import { readPortalFile } from '../../../artifacts/portal.js';
-import type { Plan } from '../../../plan/plan.js';
-import { type PortalAddress, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
-import { scriptUpgradeCommand } from '../../../portal/script.js';
-import type { Context } from '../command.js';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
+import { readPortalFile } from '../../artifacts/portal.js';
+import type { Plan } from '../../plan/plan.js';
+import type { Session } from '../../workspace/session.js';
+import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
+import { scriptUpgradeCommand } from './script.js';
 
 /** How kits find the portal, according to its files; undefined if it has none, or they are incomplete. */
 export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalAddress | undefined> {
@@ -17,7 +17,7 @@ export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalA
 
 /** Names the users whose kits can't renew since the portal's address or TLS key has changed. */
 export async function warnOfStrandedKits(
-  { terminal, dir, now }: Context,
+  { report, dir, now }: Session,
   plan: Plan,
   before: PortalAddress | undefined,
 ): Promise<void> {
@@ -29,13 +29,13 @@ export async function warnOfStrandedKits(
   const namesOf = (hasOldScript: boolean): string =>
     [...new Set(devices.filter((each) => each.hasOldScript === hasOldScript).map(({ user }) => user))].join(', ');
   if (namesOf(true) !== '') {
-    terminal.warn(`these users have an old renew.sh, which does not accept the changed portal: ${namesOf(true)}`);
-    terminal.hint(`they must run this in the kit's folder: ${scriptUpgradeCommand(after)}`);
+    report.warn(`these users have an old renew.sh, which does not accept the changed portal: ${namesOf(true)}`);
+    report.hint(`they must run this in the kit's folder: ${scriptUpgradeCommand(after)}`);
   }
   if (before.url !== after.url && namesOf(false) !== '') {
-    terminal.warn(
+    report.warn(
       `the portal has a new address; these users' kits are updated only if ${before.url} still reaches the portal: ${namesOf(false)}`,
     );
-    terminal.hint(`otherwise they must run this in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
+    report.hint(`otherwise they must run this in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
   }
 }

@@ -1,0 +1,41 @@
+// Offers a portal to commands that need one.
+
+import { isPortalRunning } from '../../../access/records/synchronize.js';
+import { startPortal } from '../../../operations/portal/start.js';
+import type { Plan, PortalSettings } from '../../../plan/plan.js';
+import { portalUrl } from '../../../plan/plan.js';
+import { canRunPortal } from '../../../plan/portal-check.js';
+import { defaultPortal } from '../../../plan/values.js';
+import type { PortalPlacement } from '../../../portal/invite.js';
+import { probePort } from '../../../runtime/ports.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
+import { resolveHost } from '../../../runtime/ssh/survey.js';
+import { isOwnHost } from '../../../runtime/ssh/this-machine.js';
+import { detectHostAddress } from '../../questions/observation.js';
+import type { Context } from '../command.js';
+
+const portsTried = 20;
+
+/** Where a first portal can be started: beside a member, or else on a free port of this machine. */
+export async function placeNewPortal({ cluster }: Plan): Promise<PortalPlacement> {
+  if (canRunPortal(cluster)) return {};
+  const host = cluster.run === 'local' ? undefined : (detectHostAddress() ?? 'localhost');
+  for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
+    if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
+  return { host };
+}
+
+/** Does nothing if it is running, or runs on a machine that Quorate does not manage. */
+export async function offerToStartPortal(context: Context, plan: Plan, portal: PortalSettings): Promise<void> {
+  const { member, host } = portal;
+  if (await isPortalRunning(plan, context)) return;
+  if (
+    !(member === undefined
+      ? (await resolveHost(host)).some(isOwnHost)
+      : await runtimeFor(plan).driver.isDeployed(context.dir))
+  )
+    return;
+  const action = member === undefined ? 'Start it on this machine' : `Install it on ${member}`;
+  if (await context.confirm(`Invitations need the portal, a web page at ${portalUrl(portal)}. ${action}?`))
+    await startPortal(context, plan, portal);
+}

@@ -1,0 +1,76 @@
+// The first phase of an apply: makes DIR match the plan.
+
+import { join } from 'node:path';
+import { recordDeclaredAccess } from '../../access/ever-declared.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
+import type { ApplyOptions, ApplyStep } from '../../apply/apply.js';
+import { applyArtifacts } from '../../apply/apply.js';
+import { artifactTitle } from '../../artifacts/kinds.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { withLock } from '../../workspace/lock.js';
+import type { Session } from '../../workspace/session.js';
+import { migratePortalKeys } from '../portal/keys.js';
+import { readPortalTarget, warnOfStrandedKits } from '../portal/stranded-kits.js';
+import { updateRoster, warnOfMissingUsers } from '../users/missing.js';
+
+const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
+
+/** The key of the root CA is only needed to replace the intermediate CA. */
+const rootAside = (dir: string): string =>
+  `${join(dir, pkiFolder, 'root.key')} is only needed to sign another intermediate CA: move it to a safe place off this machine`;
+
+export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
+  steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
+
+export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>> {
+  /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
+  readonly revoke?: readonly string[];
+}
+
+/**
+ * Makes DIR match the plan, and shows the progress. Users whom the command does not name keep their access.
+ * @returns the steps taken
+ */
+export async function applyPlanFiles(
+  session: Session,
+  plan: Plan,
+  { revoke, ...options }: FileOptions = {},
+): Promise<readonly ApplyStep[]> {
+  const { report, dir, signal, now, passphrases } = session;
+  try {
+    const steps = await withLock(dir, { signal }, async () => {
+      const contact = await readPortalTarget(plan, dir);
+      await migratePortalKeys(plan, dir);
+      // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
+      if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
+      await updateRoster(session, plan, revoke ?? options.users ?? []);
+      await warnOfMissingUsers(session, plan);
+      const taken = await applyArtifacts({
+        plan,
+        dir,
+        now,
+        ...options,
+        keepUserFiles: revoke === undefined,
+        passphrases,
+        signal,
+        say: report.say,
+        progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
+      });
+      await recordDeclaredAccess(dir, plan.access);
+      await warnOfStrandedKits(session, plan, contact);
+      return taken;
+    });
+    if (createsAuthority(steps)) {
+      // The history of a new cluster is complete from the start.
+      await openHistoryFile(dir).create();
+      if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) report.say(keyNotEncrypted());
+      if (plan.pki.authority === 'intermediate') report.say(rootAside(dir));
+    }
+    return steps;
+  } finally {
+    report.endProgress();
+  }
+}

@@ -1,0 +1,53 @@
+import type { RevocationResult } from '../../certificates/revoking.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import type { PendingChange } from '../../runtime/runtime.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { pluralize } from '../../text/shown.js';
+import type { Session } from '../../workspace/session.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+
+const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
+  pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
+
+/** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
+export async function uploadCertificates(session: Session, plan: Plan): Promise<void> {
+  const workspace = openWorkspace(session, plan);
+  const names = membersWith(await workspace.runtime.driver.pendingChanges(session.dir), 'certificates');
+  if (names.length > 0 && (await workspace.runtime.driver.confirmChange(workspace, names))) {
+    const { deliverChanges } = await import('../../rollout/deliver.js');
+    const uploads =
+      (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
+    session.report.endProgress();
+    if (uploads.length > 0)
+      session.report.done(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
+  }
+  await printPendingHostChanges(session, plan);
+}
+
+export async function printPendingHostChanges({ report, dir }: Session, plan: Plan): Promise<void> {
+  const pending = await runtimeFor(plan).driver.pendingChanges(dir);
+  const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
+  if (certificates.length > 0)
+    report.warn(
+      `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`,
+    );
+  if (settings.length > 0) report.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);
+}
+
+/** Says what was done with the revocation list, and what to copy to other hosts. */
+export async function describeCrlDistribution(
+  plan: Plan,
+  dir: string,
+  { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,
+): Promise<readonly string[]> {
+  const made = listed === undefined ? [] : [`the revocation list has ${pluralize(listed, 'entry', 'entries')}`];
+  if (delivered.length === 0) return made;
+  return [
+    ...made,
+    ...(await runtimeFor(plan).driver.describeCrlCopies(
+      dir,
+      delivered.map(({ member }) => member),
+    )),
+  ];
+}

@@ -1,0 +1,71 @@
+// Gets the portal running: in the background on this machine, or beside a member.
+
+import { isPortalRunning } from '../../access/records/synchronize.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Plan, PortalSettings } from '../../plan/plan.js';
+import { portalUrl } from '../../plan/plan.js';
+import { rolloutLines } from '../../rollout/describe.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { withLock } from '../../workspace/lock.js';
+import type { Session } from '../../workspace/session.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+import { startPortalUnit } from '../deploy/hosts.js';
+import { findRenewalGap, firstExpiryDay } from '../upkeep/renewal.js';
+import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.js';
+
+/** Starts the installed portal's unit, which may have been stopped or have failed. @throws WizardError `host-failed`, `not-running` */
+export async function startPortalOnHost(session: Session, plan: Plan): Promise<void> {
+  const member = plan.members.find(({ name }) => name === plan.portal?.member);
+  if (member === undefined || plan.portal === undefined || (await isPortalRunning(plan, session))) return;
+  const layout = runtimeFor(plan).layout.hostLayout();
+  await startPortalUnit(openWorkspace(session, plan), member);
+  session.progress('waiting for the portal');
+  if (await waitForPortal(plan, session)) return session.say(`started the portal on ${member.name}`);
+  throw new WizardError('not-running', `the portal on ${member.name} does not respond at ${portalUrl(plan.portal)}`, {
+    hint: `open port ${plan.portal.port} in its firewall or security group; its log on that host: journalctl --unit=${layout.prefix}-portal`,
+  });
+}
+
+/** Asks again if the deployment would do more than upload files. */
+async function deployPortal(session: Session, plan: Plan): Promise<void> {
+  const { deploy } = await import('../deploy/deploy.js');
+  const { error } = await deploy(openWorkspace(session, plan), {
+    members: plan.members.filter(({ name }) => name === plan.portal?.member),
+    async review(rollout) {
+      if (rollout.phases.flat().every(({ kind }) => kind === 'upload' || kind === 'verify')) return;
+      for (const line of rolloutLines(rollout)) session.say(line);
+      if (!(await session.confirm('That host has other pending changes. Run all these steps?')))
+        throw new WizardError('cancelled', 'no host was changed');
+    },
+  });
+  if (error !== undefined) throw error;
+  await startPortalOnHost(session, plan);
+}
+
+/** Returns once it responds. @throws WizardError `not-running`, and like `deploy` */
+export async function startPortal(session: Session, plan: Plan, portal: PortalSettings): Promise<void> {
+  session.progress('starting the portal');
+  if (portal.member !== undefined) await deployPortal(session, plan);
+  else await withLock(session.dir, session, () => startBackgroundPortal(plan, session));
+  session.report.done(`the portal is running at ${portalUrl(portal)}`);
+  // Its CA may expire years before the members' certificates.
+  if (portal.member !== undefined && (await findRenewalGap(plan, session)) !== undefined)
+    session.report.warn(
+      `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, session.dir)}`,
+    );
+}
+
+/** A `catch` handler for commands that succeed without the portal. */
+export const warnOfPortalError =
+  ({ report }: Session) =>
+  (error: unknown): void => {
+    if (!(error instanceof WizardError) || error.code === 'cancelled') throw error;
+    report.warn(error.message);
+    if (error.hint !== undefined) report.hint(error.hint);
+  };
+
+/** Starts the portal again if it has run in the background. The members are useful without it. */
+export async function resumePortal(plan: Plan, session: Session): Promise<void> {
+  if (plan.portal === undefined || !(await hadBackgroundPortal(session.dir))) return;
+  await startPortal(session, plan, plan.portal).catch(warnOfPortalError(session));
+}
