@@ -63,6 +63,7 @@ export {
   isFolder,
   isNonRegularFile,
   listFolder,
+  listSubfolders,
   modeOf,
   pathExists,
   readBytes,

@@ -1,6 +1,6 @@
 import { closeSync, lstatSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { type FileHandle, open, readdir, realpath, statfs } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { PkiError } from '../errors.js';
 import { ignoreMissing, withFileErrors } from './file-errors.js';
 import { isTemporary } from './temporary-files.js';
@@ -135,8 +135,18 @@ export const isFolder = async (path: string): Promise<boolean> => (await fileAt(
 /** Whether `path` is, or links to, something other than a file: a folder, a device or a pipe. */
 export const isNonRegularFile = async (path: string): Promise<boolean> => (await fileAt(path))?.isFile() === false;
 
-/** The names in a folder. Empty if there is no folder. Omits temporary files of interrupted runs. */
+/** In archives and on foreign file systems, macOS stores the attributes of `app.crt` in `._app.crt`. */
+const isAppleDouble = (name: string): boolean => name.startsWith('._');
+
+/** The names in a folder. Empty if there is no folder. Omits temporary files of interrupted runs, and AppleDouble files. */
 export async function listFolder(path: string): Promise<string[]> {
   const names = (await ignoreMissing(withFileErrors('list', path, () => readdir(path)))) ?? [];
-  return names.filter((name) => !isTemporary(name));
+  return names.filter((name) => !isTemporary(name) && !isAppleDouble(name));
+}
+
+/** Like `listFolder`, but only folders and links to folders. Users and file managers leave other files among them. */
+export async function listSubfolders(path: string): Promise<string[]> {
+  const folders: string[] = [];
+  for (const name of await listFolder(path)) if (await isFolder(join(path, name))) folders.push(name);
+  return folders;
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { listFolder } from '#pki';
+import { listSubfolders } from '#pki';
 import { accessTypes } from '../plan/values.js';
 import { kitsFolder } from '../workspace/layout.js';
 import { StateSection } from '../workspace/state.js';
@@ -41,7 +41,7 @@ export function mergeDeclared(before: UsersAndRoles, added: UsersAndRoles): User
 
 /** 0.1.0 kept no other record of a user whose line was deleted from the plan, and did not revoke their certificate. */
 async function usersOfRetiredKits(dir: string): Promise<UsersAndRoles> {
-  const kits = await listFolder(join(dir, 'retired', kitsFolder));
+  const kits = await listSubfolders(join(dir, 'retired', kitsFolder));
   const names = kits.flatMap((kit) => /^(.+)-\d{8}T\d{6}Z$/.exec(kit)?.[1] ?? []);
   return { roles: new Map(), users: new Map(names.map((name) => [name, []])) };
 }

@@ -1,7 +1,7 @@
 // etcd reads the name that it requires of peers at startup, but presents a new certificate at once.
 
 import { join } from 'node:path';
-import { listFolder, peerName, readCertificates } from '#pki';
+import { listSubfolders, peerName, readCertificates } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import type { Plan } from '../plan/plan.js';
 import { isStopped } from '../runtime/runtimes.js';
@@ -16,7 +16,7 @@ import { memberAltNames } from './members.js';
  */
 export async function requirePeerNameKept(dir: string, names: readonly string[]): Promise<void> {
   if (!names.includes(peerName)) return;
-  for (const member of await listFolder(join(dir, membersFolder))) {
+  for (const member of await listSubfolders(join(dir, membersFolder))) {
     const path = join(dir, memberFolder(member), memberFiles.peerCertificate);
     const [certificate] = await readCertificates(path).catch(() => []);
     const used = certificate?.names.find(({ value }) => value.startsWith(`${peerName}.`))?.value;

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { listFolder, pathExists } from '#pki';
+import { listSubfolders, pathExists } from '#pki';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engineNames, runModes } from '../plan/values.js';
@@ -50,7 +50,7 @@ export async function findSurplusArtifacts(
 
 async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(usersOf(plan).map(({ name }) => name));
-  const names = (await listFolder(join(dir, kitsFolder))).filter((name) => !known.has(name));
+  const names = (await listSubfolders(join(dir, kitsFolder))).filter((name) => !known.has(name));
   return names.map((name) => ({
     path: kitFolder(name),
     mark: kitFiles(name).certificate,
@@ -61,7 +61,7 @@ async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
 
 async function treesOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(plan.members.map(({ name }) => name));
-  const names = (await listFolder(join(dir, membersFolder))).filter((name) => !known.has(name));
+  const names = (await listSubfolders(join(dir, membersFolder))).filter((name) => !known.has(name));
   const trees = await mapConcurrent(names, async (name) => {
     if ((await readMemberPid(dir, name)) !== undefined) return [];
     const title = `files of member ${quoteIfNeeded(name)}`;

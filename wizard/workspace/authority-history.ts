@@ -3,7 +3,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, listFolder, pathExists, readCertificates, readRevocationList } from '#pki';
+import { authorityFiles, listSubfolders, pathExists, readCertificates, readRevocationList } from '#pki';
 import { withDirLedger } from './authority.js';
 import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
@@ -41,7 +41,7 @@ export async function readCrlSummary(path: string): Promise<CrlSummary> {
 
 /** The signing CA first. Needs no keys, which may be offline or deleted. @throws PkiError if a certificate can't be read */
 export async function knownAuthorities(dir: string): Promise<readonly KnownAuthority[]> {
-  const retired = (await listFolder(join(dir, 'retired'))).filter((name) => name.startsWith('pki-'));
+  const retired = (await listSubfolders(join(dir, 'retired'))).filter((name) => name.startsWith('pki-'));
   const folders = [
     pkiFolder,
     nextPkiFolder,

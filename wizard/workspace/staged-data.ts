@@ -2,7 +2,7 @@
 
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensureFolder, listFolder, pathExists } from '#pki';
+import { ensureFolder, listSubfolders, pathExists } from '#pki';
 import { replacingDataMarker, restoredFolder, runFolder } from './layout.js';
 
 /** From now on, members with old data and members with restored data must not be started together. */
@@ -22,7 +22,7 @@ export async function deleteRestoredData(dir: string): Promise<void> {
 
 /** Copies the data of any member: all have the same keys. */
 export async function copyStagedData(dir: string, folder: string): Promise<void> {
-  const [member = ''] = (await listFolder(join(dir, restoredFolder))).filter((name) => !name.startsWith('.'));
+  const [member = ''] = (await listSubfolders(join(dir, restoredFolder))).filter((name) => !name.startsWith('.'));
   await cp(join(dir, restoredFolder, member), folder, { recursive: true });
 }
 

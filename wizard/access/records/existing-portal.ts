@@ -2,14 +2,14 @@
 
 import { join } from 'node:path';
 import * as z from 'zod';
-import { listFolder, pathExists } from '#pki';
+import { listSubfolders, pathExists } from '#pki';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { membersFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
 import { readJsonFile } from './json-file.js';
 
 /** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
 export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
-  const members = await listFolder(join(dir, membersFolder));
+  const members = await listSubfolders(join(dir, membersFolder));
   for (const folder of [portal?.member, undefined, ...members].map((member) => join(dir, portalFolder(member))))
     if (await pathExists(join(folder, portalFiles.authorityKey))) return folder;
   return undefined;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { authorityState, type Ledger, listFolder, pathExists, stateOf } from '#pki';
+import { authorityState, type Ledger, listSubfolders, pathExists, stateOf } from '#pki';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFiles, kitsFolder, pkiFolder } from '../../workspace/layout.js';
@@ -42,7 +42,7 @@ export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Us
   const users = plannedUsers(plan);
   if ((await authorityState(join(dir, pkiFolder))).state !== 'whole') return { users, removed: [] };
   const planned = new Set(usersOf(plan).map(({ name }) => name));
-  for (const name of await listFolder(join(dir, kitsFolder))) {
+  for (const name of await listSubfolders(join(dir, kitsFolder))) {
     const files = kitFiles(name);
     if (!planned.has(name) && (await pathExists(join(dir, files.certificate))))
       users.push({ name, roles: [], password: await pathExists(join(dir, files.password)) });

@@ -7,7 +7,7 @@ import {
   type BundlePaths,
   Inventory,
   type InventoryFile,
-  listFolder,
+  listSubfolders,
   pathExists,
   profiles,
   readBundle,
@@ -80,7 +80,7 @@ export async function resolveSourceByPath(
  * @throws WizardError `usage` if there are several
  */
 export async function findIssuedCertificatePath(name: string, dir: string): Promise<string | undefined> {
-  const profiles = await listFolder(join(dir, issuedFolder('')));
+  const profiles = await listSubfolders(join(dir, issuedFolder('')));
   const candidates = profiles.map((profile) => join(dir, issuedFolder(profile), `${toSafeFileName(name)}.crt`));
   const taken = await Promise.all(candidates.map(pathExists));
   const paths = candidates.filter((_, at) => taken[at]);

@@ -8,6 +8,7 @@ import {
   isFolder,
   isSignedBy,
   listFolder,
+  listSubfolders,
   PkiError,
   type RevocationEntry,
   readExistingCertificateAndCsr,
@@ -122,7 +123,7 @@ function observed(artifact: KeyPairArtifact | CertificateArtifact, dir: string):
 
 /** The certificates that `cert issue` made and whose keys are beside them, as requests for the same certificates again. */
 async function issuedArtifacts(plan: Plan, dir: string): Promise<readonly KeyPairArtifact[]> {
-  const profiles = await listFolder(join(dir, issuedFolder('')));
+  const profiles = await listSubfolders(join(dir, issuedFolder('')));
   return (await Promise.all(profiles.map((profile) => ofProfile(plan, dir, profile)))).flat();
 }
 

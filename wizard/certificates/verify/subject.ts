@@ -6,6 +6,7 @@ import {
   Inventory,
   type InventoryFile,
   listFolder,
+  listSubfolders,
   pathExists,
   peerName,
 } from '#pki';
@@ -50,7 +51,7 @@ const uses: Readonly<Record<string, CertificateUse>> = { server: 'server', peer:
 
 /** The certificates created by `cert issue`, which may have any names. */
 export async function issuedVerifyTargets(dir: string): Promise<VerifyTarget[]> {
-  const profiles = await listFolder(join(dir, 'issued'));
+  const profiles = await listSubfolders(join(dir, 'issued'));
   const ca = await trustBundlePath(dir);
   const subjects = await Promise.all(
     profiles.map(async (profile) => {

@@ -150,7 +150,8 @@ function sourceOfArgument(command: ParsedCommand | undefined, index: number): Co
 /** Takes the names from folders in DIR, because parsing the plan is too slow for tab completion. */
 function namesIn(dir: string, source: 'users' | 'members'): readonly string[] {
   try {
-    return readdirSync(join(dir, source === 'users' ? kitsFolder : membersFolder));
+    const entries = readdirSync(join(dir, source === 'users' ? kitsFolder : membersFolder), { withFileTypes: true });
+    return entries.filter((entry) => !entry.isFile()).map(({ name }) => name);
   } catch {
     return [];
   }

@@ -41,6 +41,9 @@ export async function readLastDirCopy(dir: string): Promise<(CopyLineage & { rea
   return last === undefined || last.digest === '' ? last : { ...last, id: copyId(last.sequence, last.digest) };
 }
 
+/** LMDB's locks and the metadata of macOS, which change when DIR is only read. */
+const incidentalFiles = /\.mdb-lock$|\/\.DS_Store$|\/\._[^/]*$/;
+
 export async function sharedEntries(dir: string): Promise<readonly TarEntry[]> {
   const present = await listFolder(dir);
   const entries = sharedPaths
@@ -50,7 +53,7 @@ export async function sharedEntries(dir: string): Promise<readonly TarEntry[]> {
       if (!(await stat(source)).isDirectory()) return [{ path, mode: 0o600, source }];
       return (await privateEntries(source)).map((entry) => ({ ...entry, path: join(path, entry.path) }));
     });
-  return (await Promise.all(entries)).flat().filter(({ path }) => !path.endsWith('.mdb-lock'));
+  return (await Promise.all(entries)).flat().filter(({ path }) => !incidentalFiles.test(path));
 }
 
 /** Sections of state.json that change without a change of the cluster. */

@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { ensureFolder, listFolder, pathExists, replaceFile, setMode } from '#pki';
+import { ensureFolder, listSubfolders, pathExists, replaceFile, setMode } from '#pki';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { WizardError } from '../../errors/errors.js';
@@ -73,7 +73,7 @@ async function absorb(session: Session, kept: Version, others: readonly Version[
 /** DIR, unless an interrupted pull has moved its CA away. */
 async function folderWithCa(dir: string): Promise<string> {
   if (await pathExists(join(dir, pkiFolder))) return dir;
-  const pulls = (await listFolder(join(dir, 'retired'))).filter((name) => name.startsWith('pull-'));
+  const pulls = (await listSubfolders(join(dir, 'retired'))).filter((name) => name.startsWith('pull-'));
   const last = pulls.toSorted().at(-1);
   return last === undefined ? dir : join(dir, 'retired', last);
 }

@@ -29,7 +29,7 @@ export async function findKit(folder: string): Promise<KitFolder> {
   const names = await readdir(folder).catch((cause: Error) => {
     throw noKit(`${folder} can't be read: ${cause.message}`, cause);
   });
-  const [environment, ...more] = names.filter((name) => name.endsWith('.env'));
+  const [environment, ...more] = names.filter((name) => name.endsWith('.env') && !name.startsWith('._'));
   if (environment === undefined || more.length > 0)
     throw noKit(`${folder} is not a client kit: it contains ${more.length > 0 ? 'several files' : 'no file'} NAME.env`);
   const name = basename(environment, '.env');

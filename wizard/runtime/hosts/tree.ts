@@ -25,7 +25,9 @@ export async function readMemberTree(dir: string, member: string): Promise<FileC
   const tree = join(dir, memberTree(member));
   if (!(await pathExists(join(tree, 'etc')))) return new Map();
   const found = await readdir(join(tree, 'etc'), { recursive: true, withFileTypes: true });
-  const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  const paths = found
+    .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
+    .map((entry) => join(entry.parentPath, entry.name));
   return new Map(
     await Promise.all(paths.sort().map(async (path) => [`/${relative(tree, path)}`, await readFile(path)] as const)),
   );
