@@ -17,7 +17,8 @@ export {
   snapshotDataDir,
 } from './member/data/inspection.js';
 export { readEtcdStorageVersion, restoreEtcdSnapshot } from './member/restore/etcd.js';
-export { encodeEtcdHardState } from './member/restore/etcd-raft-files.js';
+export { commitWholeLog, type LogPatch } from './member/restore/etcd-commit.js';
+export { readLastWalEntry, readWalClusterId, readWalLearners } from './member/restore/etcd-wal.js';
 export {
   restoreSnapshot,
   type SnapshotRestoreOptions,

@@ -35,6 +35,7 @@ export {
   type TemplateErrorCode,
   type Variables,
 } from './quoting.js';
+export { completionScripts, completionSubcommand, shells } from './shell-completion.js';
 export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
 export {
   type CertificateUnits,

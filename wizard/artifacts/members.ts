@@ -3,7 +3,8 @@ import { peerName, peerNameIn } from '#pki';
 import { engineFor } from '../engine/engines.js';
 import { isUnspecified } from '../plan/address.js';
 import { hasHostUpkeep, type Member, type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
+import { requirePeerNameKept } from '../runtime/peer-domain.js';
+import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
 import { privateFolderMode, publicFolderMode } from './artifact.js';
 import { initialAccess } from './kinds/access.js';
@@ -30,6 +31,12 @@ export function memberAltNames(plan: Plan, member: Member, profile: 'server' | '
 export function implicitAltNames(plan: Plan, member: Member, profile: 'server' | 'peer'): readonly string[] {
   const required = [member.host, member.listen, ...member.addresses, peerNameIn(plan.pki.peerDomain)];
   return memberAltNames(plan, member, profile).filter((name) => !required.includes(name));
+}
+
+/** Allows a change if all members are known to be stopped. @throws like `requirePeerNameKept` */
+export async function requirePeerDomainKept(plan: Plan, dir: string): Promise<void> {
+  const names = plan.members.flatMap((member) => memberAltNames(plan, member, 'peer'));
+  if (!(await isStopped(plan, dir))) await requirePeerNameKept(dir, names);
 }
 
 function keyPair(plan: Plan, member: Member, profile: 'server' | 'peer'): KeyPairArtifact {

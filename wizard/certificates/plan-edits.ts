@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { authorityState, certificatesOf, permitsName } from '#pki';
-import { requirePeerDomainKept } from '../artifacts/peer-domain.js';
+import { requirePeerDomainKept } from '../artifacts/members.js';
 import { WizardError } from '../errors/errors.js';
 import type { Plan } from '../plan/plan.js';
 import { pkiFolder } from '../workspace/layout.js';

@@ -1,5 +1,5 @@
+import { completionSubcommand } from '#templates';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
-import { completionSubcommand } from '../packaging/shell-completion.js';
 import type { Invocation } from './command-line.js';
 
 /**

@@ -1,4 +1,10 @@
-import type { LastEntry, SnapshotRestoreOptions, SnapshotRestoreResult, SnapshotSummary } from '#cluster/snapshots';
+import type {
+  LastEntry,
+  LogPatch,
+  SnapshotRestoreOptions,
+  SnapshotRestoreResult,
+  SnapshotSummary,
+} from '#cluster/snapshots';
 import type { MemberUnit, Variables } from '#templates';
 import type { Finding } from '../errors/finding.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
@@ -22,15 +28,6 @@ export interface VersionChange {
   readonly to: string;
   /** The versions that the cluster's members report now. */
   readonly running: readonly string[];
-}
-
-/** Replaces the end of a file in a member's data folder. */
-export interface LogPatch {
-  readonly path: string;
-  /** Of the file before the change. */
-  readonly sha256: string;
-  readonly offset: number;
-  readonly bytes: Uint8Array;
 }
 
 /** What differs between the included store and etcd. */

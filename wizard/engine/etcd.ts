@@ -3,10 +3,11 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { peerNameIn } from '#pki';
+import { listFolder, peerNameIn } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
 import type { Engine } from './engine.js';
+import type { EtcdVersion } from './etcd-flags.js';
 import { findEtcdTool } from './etcd-tools.js';
 import {
   checkRestoredData,
@@ -17,7 +18,8 @@ import {
   upgradeWarnings,
   versionWarnings,
 } from './etcd-versions.js';
-import { readLastWalEntry, readWalClusterId, readWalLearners, walFiles } from './etcd-wal.js';
+
+const loadSnapshots = () => import('#cluster/snapshots');
 
 export const etcdEngine: Engine = {
   name: 'etcd',
@@ -61,12 +63,12 @@ export const etcdEngine: Engine = {
   checkVersion,
   versionWarnings,
 
-  hasData: async (folder) => (await walFiles(folder)).length > 0,
-  clusterId: readWalClusterId,
-  lastEntry: readLastWalEntry,
+  hasData: async (folder) => (await listFolder(join(folder, 'member', 'wal'))).some((name) => name.endsWith('.wal')),
+  clusterId: async (folder) => (await loadSnapshots()).readWalClusterId(folder),
+  lastEntry: async (folder) => (await loadSnapshots()).readLastWalEntry(folder),
   // Some releases of 3.5 keep a promoted member as a learner in their database.
-  learners: readWalLearners,
-  commitWholeLog: async (folder) => (await import('./etcd-commit.js')).commitWholeLog(folder),
+  learners: async (folder) => (await loadSnapshots()).readWalLearners(folder),
+  commitWholeLog: async (folder) => (await loadSnapshots()).commitWholeLog(folder),
   async *snapshotOfData(folder) {
     const digest = createHash('sha256');
     for await (const chunk of createReadStream(join(folder, 'member/snap/db'))) {
@@ -75,15 +77,12 @@ export const etcdEngine: Engine = {
     }
     yield digest.digest();
   },
-  storageVersion: async (folder) => (await import('#cluster/snapshots')).readEtcdStorageVersion(folder),
+  storageVersion: async (folder) => (await loadSnapshots()).readEtcdStorageVersion(folder),
   async restoreSnapshot(order, summary, options) {
-    await (await import('#cluster/snapshots')).restoreEtcdSnapshot(order, summary, options);
+    await (await loadSnapshots()).restoreEtcdSnapshot(order, summary, options);
     return 'quorate';
   },
 };
-
-/** An etcd version, such as `[3, 6]`. Without a patch number it means the latest patch release. */
-export type EtcdVersion = readonly [major: number, minor: number, patch?: number];
 
 const versionTimeoutMs = 5_000;
 

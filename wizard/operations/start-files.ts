@@ -9,7 +9,7 @@ import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { requirePeerDomainApplied } from '../runtime/peer-name.js';
+import { requirePeerDomainApplied } from '../runtime/peer-domain.js';
 import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
 

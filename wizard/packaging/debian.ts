@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { completionScripts } from '#templates';
 import { version } from '../version.js';
 import type { Platform } from './contents.js';
 import { nativeRequirements, nodeLicensePath, packageRoot, placeAtInstallPath, releaseFiles } from './contents.js';
 import { noticesName } from './sbom.js';
-import { completionScripts } from './shell-completion.js';
 import { packCompressedTar, parentFolderEntries, readEntryContent, type TarEntry } from './tar.js';
 
 // Builds a Debian package. It installs under /usr, because /opt and /usr/local belong to the administrator.

@@ -1,6 +1,6 @@
 // The interface between a rollout and the place where members run.
 
-import type { LogPatch } from '../engine/engine.js';
+import type { LogPatch } from '#cluster/snapshots';
 import type { WizardError } from '../errors/errors.js';
 import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';

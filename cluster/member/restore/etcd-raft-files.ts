@@ -8,8 +8,8 @@ import { initialClusterId } from '../../members/members.js';
 import { formatHexId, type MemberId } from '../../numbers.js';
 import { bigIntToLong } from '../../wire/fields.js';
 
-const recordTypes = { metadata: 1, entry: 2, hardState: 3, checksum: 4, snapshot: 5 } as const;
-const confChangeEntry = 1;
+export const recordTypes = { metadata: 1, entry: 2, hardState: 3, checksum: 4, snapshot: 5 } as const;
+export const confChangeEntry = 1;
 const addNode = 0;
 
 /** A protobuf message whose fields are numbered from 1. */

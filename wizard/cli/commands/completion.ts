@@ -1,5 +1,5 @@
+import { completionScripts, shells } from '#templates';
 import { usageError } from '../../errors/usage.js';
-import { completionScripts, shells } from '../../packaging/shell-completion.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 

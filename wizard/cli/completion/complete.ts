@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { shells } from '../../packaging/shell-completion.js';
+import { shells } from '#templates';
 import { keyTypes } from '../../plan/values.js';
 import { kitsFolder, membersFolder } from '../../workspace/layout.js';
 import { commandGroups, commands } from '../commands/catalogue.js';

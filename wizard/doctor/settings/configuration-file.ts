@@ -1,12 +1,12 @@
 // Reads the file of `--config-file`. etcd ignores unknown keys, and refuses values of the wrong YAML type.
 
 import { describeSetting } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd-flags.js';
+import { etcdFlags, type FlagType, isConfigFileKey, isFlagInRelease, tlsSections } from '../../engine/etcd-flags.js';
 import { asRecord } from '../../text/input.js';
 import { didYouMean } from '../../text/nearest.js';
 import { quoteValue } from '../../text/shown.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
-import { etcdFlags, type FlagType, isConfigFileKey, isFlagInRelease, tlsSections } from './etcd-flags.js';
 import { parseFlagValue } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFile, SourceFiles } from './sources/files.js';

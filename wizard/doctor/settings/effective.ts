@@ -1,12 +1,12 @@
 // Computes a member's settings as etcd does: from its configuration file, or else from its flags and variables.
 
 import { describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd-flags.js';
+import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../engine/etcd-flags.js';
 import { didYouMean } from '../../text/nearest.js';
 import { quoteValue } from '../../text/shown.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { readConfiguration } from './configuration-file.js';
-import { type EtcdFlag, etcdFlags, isFlagInRelease } from './etcd-flags.js';
 import { parseFlagValue, unsupportedFlagFinding } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFiles } from './sources/files.js';

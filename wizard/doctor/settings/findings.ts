@@ -1,6 +1,7 @@
 // `quorate doctor FILE…`: finds the members that the files start, and checks the effective settings of each.
 
-import type { EtcdVersion } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd-flags.js';
+import { isReleaseBefore } from '../../engine/etcd-flags.js';
 import {
   type DoctorCode,
   type DoctorFinding,
@@ -11,7 +12,6 @@ import {
 } from '../finding.js';
 import { clientFindings } from './clients.js';
 import { resolveEffectiveSettings } from './effective.js';
-import { isReleaseBefore } from './etcd-flags.js';
 import { type ConfiguredMember, listenUrls } from './member.js';
 import { referencedFileFindings } from './named-files.js';
 import { permissionFindings } from './permissions.js';

@@ -1,10 +1,10 @@
 // Which flags and values etcd accepts.
 
 import { cipherSuiteNames } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd-flags.js';
+import { etcdFlags, type FlagType } from '../../engine/etcd-flags.js';
 import { didYouMean } from '../../text/nearest.js';
 import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
-import { etcdFlags, type FlagType } from './etcd-flags.js';
 import { type MemberUrl, parseUrl } from './member.js';
 import { isResolved } from './values.js';
 

@@ -12,6 +12,7 @@ import {
   readBytes,
   readCertificates,
 } from '#pki';
+import { isReleaseBefore } from '../../engine/etcd-flags.js';
 import { isUnspecified } from '../../plan/address.js';
 import { quoteValue } from '../../text/shown.js';
 import {
@@ -21,7 +22,6 @@ import {
   doctorWarningFinding,
   toDoctorFindings,
 } from '../finding.js';
-import { isReleaseBefore } from './etcd-flags.js';
 import { type ConfiguredMember, isSecure, type TlsFlagPrefix, tlsFlagPrefixes, urlsOf } from './member.js';
 import type { SourceFiles } from './sources/files.js';
 import type { ProcessLaunch } from './sources/launch.js';

@@ -1,8 +1,8 @@
 // Checks the pod that a member runs in.
 
+import { isReleaseBefore } from '../../engine/etcd-flags.js';
 import { asRecord } from '../../text/input.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
-import { isReleaseBefore } from './etcd-flags.js';
 import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.js';
 import { findContainingMount } from './sources/container.js';
 import type { PodContainer } from './sources/launch.js';

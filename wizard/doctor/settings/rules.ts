@@ -1,8 +1,8 @@
 // Misconfigurations with which a member starts, but is unprotected, unreachable, or fails after an upgrade.
 
+import { etcdFlags, isFlagInRelease } from '../../engine/etcd-flags.js';
 import { isLoopback, isUnspecified } from '../../plan/address.js';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from '../finding.js';
-import { etcdFlags, isFlagInRelease } from './etcd-flags.js';
 import { removedFlagHint } from './flag-values.js';
 import {
   type ConfiguredMember,

@@ -1,8 +1,8 @@
 // Runs the steps that the recovery planner has decided. Needs DIR's lock.
 
 import assert from 'node:assert';
+import type { LogPatch } from '#cluster/snapshots';
 import { applyAccessAtStart } from '../../access/at-start.js';
-import type { LogPatch } from '../../engine/engine.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { DataSource, RecoveryStep } from '../../rollout/recovery/model.js';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { authorityFiles, authorityState, pathExists, readCertificate } from '#pki';
 import { type ApplyStep, applyArtifacts } from '../../apply/apply.js';
+import { requirePeerDomainKept } from '../../artifacts/members.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
-import { requirePeerDomainKept } from '../../artifacts/peer-domain.js';
 import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/renew/held.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors/errors.js';

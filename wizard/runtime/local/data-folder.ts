@@ -2,8 +2,8 @@
 
 import { appendFile, cp, mkdir, rename, rm, truncate } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { LogPatch } from '#cluster/snapshots';
 import { ensureFolder, isFolder, listFolder } from '#pki';
-import type { LogPatch } from '../../engine/engine.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../workspace/layout.js';
 import { moveToRetired } from '../../workspace/set-aside.js';

@@ -20,7 +20,7 @@ import type {
   RolloutDriver,
   RolloutRequest,
 } from '../driver.js';
-import { requirePeerDomainApplied } from '../peer-name.js';
+import { requirePeerDomainApplied } from '../peer-domain.js';
 import { checkPorts } from '../ports.js';
 import { checkNewPorts, hasDifferentAddress } from './addresses.js';
 import { DataFolder } from './data-folder.js';

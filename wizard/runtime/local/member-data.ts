@@ -1,6 +1,5 @@
 // Inspects the data of members on this machine, and changes nothing.
 
-import type { LastEntry } from '#cluster/snapshots';
 import { type DataState, dataStateAt } from '../../engine/data-state.js';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -13,10 +12,4 @@ export const dataState = (plan: Plan, dir: string, member: Member): Promise<Data
 export const readClusterId = (plan: Plan, dir: string, member: Member): Promise<string | undefined> =>
   engineFor(plan)
     .clusterId(localDataFolder(plan, member, dir))
-    .catch(() => undefined);
-
-/** The last Raft log entry of a stopped member; undefined if it can't be read. */
-export const readLastRaftEntry = (plan: Plan, dir: string, member: Member): Promise<LastEntry | undefined> =>
-  engineFor(plan)
-    .lastEntry(localDataFolder(plan, member, dir))
     .catch(() => undefined);

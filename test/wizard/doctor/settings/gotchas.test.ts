@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { explainFinding } from '../../../../wizard/doctor/finding.js';
-import type { EtcdVersion } from '../../../../wizard/engine/etcd.js';
+import type { EtcdVersion } from '../../../../wizard/engine/etcd-flags.js';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { examine } from './examine.js';

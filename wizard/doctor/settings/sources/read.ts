@@ -1,6 +1,6 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
-import { quorateOnlyFlags } from '../etcd-flags.js';
+import { quorateOnlyFlags } from '../../../engine/etcd-flags.js';
 import { findLaunchesInScript } from './command.js';
 import { findLaunchesInCompose } from './compose.js';
 import type { SourceFile, SourceFiles } from './files.js';

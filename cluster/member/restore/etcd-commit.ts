@@ -5,9 +5,17 @@ import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { crc32c } from '@node-rs/crc32';
-import { encodeEtcdHardState } from '#cluster/snapshots';
-import type { LogPatch } from './engine.js';
-import { numberIn, readLastWalEntry, recordTypes, type WalRecord, walFiles, walRecords } from './etcd-wal.js';
+import { encodeEtcdHardState, recordTypes } from './etcd-raft-files.js';
+import { numberIn, readLastWalEntry, type WalRecord, walFiles, walRecords } from './etcd-wal.js';
+
+/** Replaces the end of a file in a member's data folder. */
+export interface LogPatch {
+  readonly path: string;
+  /** Of the file before the change. */
+  readonly sha256: string;
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
 
 /** Without a last record that a crash has torn. @throws if an earlier one is damaged */
 function intactRecords(file: Buffer, path: string): readonly WalRecord[] {
@@ -27,7 +35,7 @@ export async function commitWholeLog(data: string): Promise<LogPatch | undefined
   if (path === undefined) return undefined;
   const file = await readFile(path);
   const records = intactRecords(file, path);
-  const [state, entry] = [recordTypes.state, recordTypes.entry].map(
+  const [state, entry] = [recordTypes.hardState, recordTypes.entry].map(
     (type) => records.findLast((each) => each.type === type)?.content,
   );
   const last =

@@ -1,20 +1,23 @@
-import { open, readFile } from 'node:fs/promises';
+import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LastEntry } from '#cluster/snapshots';
-import { listFolder } from '#pki';
+import type { LastEntry } from '../data/inspection.js';
+import { confChangeEntry, recordTypes } from './etcd-raft-files.js';
 
 // Reads a stopped etcd member's write-ahead log, data/NAME/member/wal. Each frame has an 8-byte little-endian length,
 // whose top byte encodes the padding, and then a record (etcd's walpb) with the type in field 1 and the data in field
 // 3.
 
-export const recordTypes = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const;
 const headBytes = 4096;
 
 /** The WAL files in order; none if the folder does not exist. */
 export async function walFiles(data: string): Promise<string[]> {
   const folder = join(data, 'member', 'wal');
-  return (await listFolder(folder))
-    .filter((name) => name.endsWith('.wal'))
+  const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+  return names
+    .filter((name) => /^[\da-f-]+\.wal$/.test(name))
     .sort()
     .map((name) => join(folder, name));
 }
@@ -50,7 +53,6 @@ export async function readLastWalEntry(data: string, until?: number): Promise<La
   return (snapshot?.index ?? 0) > (entry?.index ?? 0) ? snapshot : entry;
 }
 
-const confChangeEntry = 1n;
 const addLearnerNode = 3n;
 
 /** The IDs, in hexadecimal, of the members that the log adds as learners, and does not promote. */
@@ -58,7 +60,7 @@ export async function readWalLearners(data: string): Promise<ReadonlySet<string>
   const learners = new Set<string>();
   for (const path of await walFiles(data))
     for (const { type, content } of walRecords(await readFile(path))) {
-      if (type !== recordTypes.entry || numberIn(content, 1) !== confChangeEntry) continue;
+      if (type !== recordTypes.entry || Number(numberIn(content, 1)) !== confChangeEntry) continue;
       const change = bytesIn(content, 4);
       const id = numberIn(change, 3).toString(16);
       if (numberIn(change, 2) === addLearnerNode) learners.add(id);

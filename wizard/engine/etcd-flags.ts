@@ -1,7 +1,9 @@
 // The flags of etcd 3.2 to 3.7, from `etcdmain/config.go` and `embed/config.go` of each version's latest release.
 
 import { flagNames } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd.js';
+
+/** An etcd version, such as `[3, 6]`. Without a patch number it means the latest patch release. */
+export type EtcdVersion = readonly [major: number, minor: number, patch?: number];
 
 export type FlagType = 'text' | 'boolean' | 'number' | 'duration' | 'urls' | 'list';
 
