@@ -20,17 +20,17 @@ import {
 } from './yaml-cuts.js';
 import { parseYaml, readYaml, readYamlValue } from './yaml-text.js';
 
-type NewUser = Pick<User, 'name' | 'roles' | 'key' | 'until'> & { readonly password?: boolean };
+type NewUser = Pick<User, 'name' | 'roles'> & Partial<User>;
 type Path = readonly [string, ...string[]];
 
 /** @throws WizardError `answer-refused` */
-export function withUser(text: string, { name, roles, until, key, password }: NewUser): string {
+export function withUser(text: string, { name, roles, until, password, ...optional }: NewUser): string {
   return withItem(text, ['access', 'users'], {
     name,
     roles,
     ...(until === undefined ? {} : { until }),
     ...(password === true ? { password } : {}),
-    ...(key === undefined ? {} : { key }),
+    ...optional,
   });
 }
 

@@ -2,7 +2,9 @@ import test from 'ava';
 import fc from 'fast-check';
 import { withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
+import type { User } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';
+import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
 import { samplePlan } from '../plans.js';
 
 const head = `version: 1 # the first
@@ -66,4 +68,16 @@ test('adding a user with any name and roles adds one line to a printed plan, and
     }),
   );
   t.pass();
+});
+
+test('a new user keeps every field', (t) => {
+  const user: Required<User> = {
+    name: 'ann',
+    roles: ['root'],
+    until: { root: '2099-01-01' },
+    password: true,
+    keyType: 'ed25519',
+    key: 'portal',
+  };
+  t.like(readYamlValue(withUser(head, user)), { access: { users: [user] } });
 });
