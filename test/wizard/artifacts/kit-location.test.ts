@@ -31,6 +31,9 @@ for (const shell of ['bash', 'zsh', 'dash', 'fish'])
       spawnSync(shell, [shell === 'fish' ? '-c' : '-euc', `${line} && printenv ETCDCTL_CERT`], {
         cwd,
         encoding: 'utf8',
+        env: { PATH: process.env.PATH, HOME: home },
+        // With a socket as its input, bash assumes a remote login, and reads its startup files.
+        stdio: ['ignore', 'pipe', 'pipe'],
       });
     const found = { stdout: `${folder}/ann.crt\n`, stderr: '' };
     t.like(run(folder, '. ./ann.env'), found);
