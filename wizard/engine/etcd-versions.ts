@@ -2,6 +2,7 @@
 
 import coerce from 'semver/functions/coerce.js';
 import type { Finding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import type { VersionChange } from './engine.js';
 
 /** For new clusters. */
@@ -47,7 +48,7 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   // Until every member runs the new minor version, the cluster and its data stay at the previous one.
   const isUnfinished = to.minor === from.minor - 1 && change.running.some((each) => coerce(each)?.minor === to.minor);
   if (to.minor < from.minor && !isUnfinished) {
-    const hint = 'restore a snapshot from before the upgrade: quorate recover --backup FILE, with the older release';
+    const hint = `restore a snapshot from before the upgrade: ${command('recover --backup FILE')}, with the older release`;
     return [{ what: `it can't be downgraded ${text}: the older version can't read the newer data`, hint }];
   }
   if (to.minor > from.minor + 1) {
@@ -74,16 +75,15 @@ export function checkRestoredData(storageVersion: string, version: string): read
   return [{ what: `the snapshot is from etcd ${needed}, and etcd ${version} can't read it`, hint }];
 }
 
-const warningsByStep: Readonly<Record<string, string>> = {
+const warningsByStep = (): Readonly<Record<string, string>> => ({
   '4 5':
     'etcd does not support a rolling upgrade from 3.4 to 3.5 with auth enabled: save a snapshot first, and change no users or passwords until it is complete',
   '5 6':
     'etcd 3.6 does not start with data of the v2 API: if the cluster ever served it, run etcdutl check v2store first',
-  '6 7':
-    'etcd 3.7 panics if it replays log entries of 3.5: if the members have not restarted since their upgrade to 3.6, first run quorate deploy --restart with 3.6',
-};
+  '6 7': `etcd 3.7 panics if it replays log entries of 3.5: if the members have not restarted since their upgrade to 3.6, first run ${command('deploy --restart')} with 3.6`,
+});
 
 export function upgradeWarnings({ from, to }: VersionChange): readonly string[] {
-  const warning = warningsByStep[`${coerce(from)?.minor} ${coerce(to)?.minor}`];
+  const warning = warningsByStep()[`${coerce(from)?.minor} ${coerce(to)?.minor}`];
   return warning === undefined ? [] : [warning];
 }

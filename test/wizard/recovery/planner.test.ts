@@ -1,5 +1,6 @@
 // The situations that the simulation does not produce: data that was tampered with, and clusters that split by other means.
 
+import assert from 'node:assert';
 import test from 'ava';
 import { possibleLoss } from '../../../wizard/rollout/recovery/loss.js';
 import type {
@@ -10,6 +11,7 @@ import type {
   StoredData,
 } from '../../../wizard/rollout/recovery/model.js';
 import { planRecovery } from '../../../wizard/rollout/recovery/planner.js';
+import { refusalError } from '../../../wizard/rollout/recovery/refusals.js';
 
 const listed = ['m1', 'm2', 'm3'].map((name) => ({ name, peerUrl: name, isLearner: false }));
 
@@ -48,7 +50,7 @@ interface Case extends Partial<Omit<ObservedCluster, 'members'>> {
   readonly onlyNamed?: boolean;
 }
 
-function outcomeOf({ members = {}, named = [], onlyNamed = false, ...rest }: Case): string {
+function decide({ members = {}, named = [], onlyNamed = false, ...rest }: Case) {
   const observed: ObservedCluster = {
     members: listed.map(({ name, peerUrl }) => ({
       name,
@@ -71,6 +73,11 @@ function outcomeOf({ members = {}, named = [], onlyNamed = false, ...rest }: Cas
     restores: false,
     onlyNamed,
   });
+  return { observed, decision };
+}
+
+function outcomeOf(situation: Case): string {
+  const { decision } = decide(situation);
   if (decision.kind === 'refusal') return `refuses: ${decision.reason} ${decision.subjects}`;
   return decision.kind === 'recovery'
     ? `${decision.problem} ${decision.subjects}; loss: ${Object.values(possibleLoss(decision.steps)).join(' ')}`
@@ -142,3 +149,17 @@ const cases: readonly (readonly [title: string, situation: Case, outcome: string
 ];
 
 for (const [title, situation, outcome] of cases) test(title, (t) => t.is(outcomeOf(situation), outcome));
+
+test('each choice between two clusters says whose data it keeps, and whose it discards', (t) => {
+  const clusters = [live({ m1: { revision: 40 } }), live({ m2: { revision: 2 }, m3: { revision: 3 } }, { id: 'b' })];
+  const unread = { stored: 'unreadable' } as const;
+  const { observed, decision } = decide({ clusters, members: { m1: unread, m2: unread, m3: unread } });
+  assert(decision.kind === 'refusal');
+  t.deepEqual(refusalError(decision, observed, '', false).nextSteps, [
+    { text: 'to keep the data of m2, m3 (revision 3) and discard that of m1', command: ['recover', '--replace', 'm1'] },
+    {
+      text: 'to keep the data of m1 (revision 40) and discard that of m2, m3',
+      command: ['recover', '--replace', 'm2', 'm3'],
+    },
+  ]);
+});

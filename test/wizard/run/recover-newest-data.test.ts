@@ -117,7 +117,9 @@ judge('etcdctl').test(
     const { code, stderr } = await run('recover --yes');
     t.is(code, 1, stderr);
     const [, hinted = ''] =
-      /the data of m3 differs, and has more writes.*\nhint: to keep its data: quorate (.*?);/.exec(stderr) ?? [];
+      /the data of m3 differs, and has more writes.*\nhint: to keep the data of m3 \(revision \d+\) and discard that of m1, m2: quorate (.*?);/.exec(
+        stderr,
+      ) ?? [];
     t.regex(hinted, /^recover --replace m1 m2/, stderr);
     await done(`${hinted} --yes`);
     t.is(await storedValue(cluster, '/app/a'), 'acknowledged');

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listSubfolders, pathExists } from '#pki';
+import { command } from '../../errors/hints.js';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { membersFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
 import { readJsonFile } from './json-file.js';
@@ -18,7 +19,7 @@ export async function findExistingPortalFolder({ portal }: Plan, dir: string): P
 /** Adds a portal that was deleted from the plan, but not from DIR yet. Its users and their certificates still exist. */
 export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan> {
   const folder = plan.portal === undefined ? await findExistingPortalFolder(plan, dir) : undefined;
-  const remedy = 'add the section portal to the plan again, and run quorate apply, which rewrites it';
+  const remedy = `add the section portal to the plan again, and run ${command('apply')}, which rewrites it`;
   const settings =
     folder && (await readJsonFile(join(folder, portalFiles.settings), z.looseObject({ host: z.string() }), remedy));
   return settings ? { ...plan, portal: settings as unknown as PortalSettings } : plan;

@@ -1,5 +1,6 @@
 // A recovery as text.
 
+import { command } from '../../errors/hints.js';
 import { pluralize } from '../../text/shown.js';
 import { stepTexts } from '../describe.js';
 import { possibleLoss } from './loss.js';
@@ -147,7 +148,7 @@ export function newerDataWarnings(
   const isGivenUp =
     isRestoring ||
     steps.some((step) => step.kind === 'update-plan' && names.some((name) => step.members.includes(name)));
-  const advice = isGivenUp ? '' : ': to continue from it, run quorate recover without --backup';
+  const advice = isGivenUp ? '' : `: to continue from it, run ${command('recover')} without --backup`;
   return [`the data of ${names.join(', ')} may be newer than the backup${advice}`];
 }
 

@@ -1,35 +1,60 @@
 import { WizardError } from '../../errors/errors.js';
-import { usageError } from '../../errors/usage.js';
+import type { Hint, NextStep } from '../../errors/hints.js';
 import { memberLines } from './describe.js';
 import type { ObservedCluster, Refusal } from './model.js';
+
+/** Sorted, because a cluster lists its members by ID. */
+const listOf = (names: readonly string[]): string => names.toSorted().join(', ');
+
+/** `m2, m3 (revision 7)`, with the highest revision that is known of these members. */
+function withRevision(names: readonly string[], { members, clusters }: ObservedCluster): string {
+  const stopped = members.flatMap(({ name, stored }) =>
+    typeof stored === 'object' ? [{ name, revision: stored.revision }] : [],
+  );
+  const revisions = [...clusters.flatMap(({ serving }) => serving), ...stopped]
+    .filter(({ name }) => names.includes(name))
+    .map(({ revision }) => revision);
+  return revisions.length === 0 ? listOf(names) : `${listOf(names)} (revision ${Math.max(...revisions)})`;
+}
+
+const keepOnly = (kept: readonly string[], discarded: readonly string[], observed: ObservedCluster): NextStep => ({
+  text: `to keep the data of ${withRevision(kept, observed)} and discard that of ${listOf(discarded)}`,
+  command: ['recover', '--replace', ...discarded],
+});
 
 /** @param unmanagedHint what to do about members that Quorate does not start */
 export function refusalError(
   { reason, subjects, others }: Refusal,
   observed: ObservedCluster,
-  unmanagedHint: string,
+  unmanagedHint: Hint,
   restores: boolean,
 ): WizardError {
-  // A cluster lists its members by ID.
-  const [names, words] = [subjects.toSorted().join(', '), subjects.join(' ')];
+  const names = listOf(subjects);
   const members = observed.members.filter(({ name }) => subjects.includes(name) || others.includes(name));
   const explained = (what: string): string => [what, ...memberLines(members)].join('\n');
-  const unhealthy = (what: string, hint: string): WizardError =>
-    new WizardError('unhealthy', explained(what), { hint });
-  const toNewHosts = `quorate recover${restores ? ' --backup PATH' : ''} --replace ${subjects.map((name) => `${name}=ADDRESS`).join(' ')}`;
-  const choice =
+  const unhealthy = (what: string, hint: Hint): WizardError => new WizardError('unhealthy', explained(what), { hint });
+  const recover = restores ? ['recover', '--backup', 'PATH'] : ['recover'];
+  const toNewHosts = [...recover, '--replace', ...subjects.map((name) => `${name}=ADDRESS`)];
+  const choice: Hint =
     others.length === 0
-      ? 'to discard it: quorate recover --backup PATH'
-      : `to keep its data: quorate recover --replace ${others.join(' ')}; to keep theirs: quorate recover --replace ${words}`;
+      ? [
+          {
+            text: `to discard the data of ${withRevision(subjects, observed)}`,
+            command: ['recover', '--backup', 'PATH'],
+          },
+        ]
+      : [keepOnly(subjects, others, observed), keepOnly(others, subjects, observed)];
   switch (reason) {
     case 'undecided-hosts': {
       const remedy = members[0]?.hint ?? 'restart or reconnect them';
       const risk = observed.clusters.length === 0 ? ', and may have the only copy of the latest writes' : '';
-      const drop = members.length < observed.members.length ? `, or --drop ${words}` : '';
-      return usageError(
-        [`the hosts of ${names} can't be used${risk}`, ...memberLines(observed.members)].join('\n'),
-        `${remedy}. If the hosts have new addresses, or are permanently lost: ${toNewHosts}${drop}`,
-      );
+      const hint: NextStep[] = [
+        { text: `${remedy}. If the hosts have new addresses, or are permanently lost`, command: toNewHosts },
+      ];
+      if (members.length < observed.members.length)
+        hint.push({ text: 'to continue without them', command: [...recover, '--drop', ...subjects] });
+      const lines = [`the hosts of ${names} can't be used${risk}`, ...memberLines(observed.members)];
+      return new WizardError('usage', lines.join('\n'), { hint });
     }
     case 'cut-off':
       return new WizardError('host-failed', `the cluster has a quorum, but this machine can't reach ${names}`, {
@@ -47,7 +72,7 @@ export function refusalError(
       return new WizardError(
         'plan-differs',
         `the cluster has members that the plan lacks, and that do not respond: ${names}`,
-        { hint: `quorate member remove ${subjects[0]}, then run this command again` },
+        { hint: [{ command: ['member', 'remove', ...subjects.slice(0, 1)] }, { text: 'then run this command again' }] },
       );
     case 'two-clusters':
       return unhealthy(
@@ -55,15 +80,14 @@ export function refusalError(
         choice,
       );
     case 'disk-full':
-      return unhealthy(
-        `the data disk of ${names} is full`,
-        `free some space or enlarge the disk, then run this command again. For another host: ${toNewHosts}`,
-      );
+      return unhealthy(`the data disk of ${names} is full`, [
+        { text: 'free some space or enlarge the disk, then run this command again' },
+        { text: 'for another host', command: toNewHosts },
+      ]);
     case 'unreadable':
-      return unhealthy(
-        `the data of ${names} can't be read, and may be the most recent`,
-        `to discard it: quorate recover --replace ${words}`,
-      );
+      return unhealthy(`the data of ${names} can't be read, and may be the most recent`, [
+        { text: 'to discard it', command: ['recover', '--replace', ...subjects] },
+      ]);
     case 'other-cluster':
       return unhealthy(`the data of ${names} belongs to another cluster than that of ${others.join(', ')}`, choice);
     case 'ahead':
@@ -74,19 +98,22 @@ export function refusalError(
     case 'majority-behind':
       return unhealthy(`the data of ${names} differs, and has more writes than that of the majority`, choice);
     case 'no-agreement':
-      return unhealthy(
-        'members have different data, and no majority agrees',
-        'name those with wrong data: quorate recover --replace NAME…; or restore a backup: quorate recover --backup FILE',
-      );
+      return unhealthy('members have different data, and no majority agrees', [
+        { text: 'name those with wrong data', command: ['recover', '--replace', 'NAMES'] },
+        { text: 'or restore a backup', command: ['recover', '--backup', 'FILE'] },
+      ]);
     case 'needs-recover':
       return unhealthy(
         subjects.length === 0
           ? 'replacing one member would not repair this cluster'
           : `the cluster accepts no new member without ${names}`,
-        'quorate recover',
+        [{ command: ['recover'] }],
       );
     case 'last-member':
-      return unhealthy("can't remove the last voter", 'add another member first; if its data is lost: quorate recover');
+      return unhealthy("can't remove the last voter", [
+        { text: 'add another member first' },
+        { text: 'if its data is lost', command: ['recover'] },
+      ]);
     case 'not-managed': {
       const { length } = observed.members;
       return new WizardError(
