@@ -125,6 +125,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   const { plan, dir, now, signal, say } = options;
   await finishCaSwap(dir);
   await requirePeerDomainKept(plan, dir);
+  await runtimeFor(plan).driver.checkSettings?.(dir);
   // After an interrupted run, any user's files may be incomplete.
   const users = interruptedPid === undefined ? options.users : undefined;
   const artifacts = await artifactsOf(plan, dir, { ...options, users });

@@ -74,6 +74,8 @@ export interface Engine {
   upgradeWarnings(change: VersionChange): readonly string[];
   /** Why `version` can't start on restored data with this storage version. */
   checkRestoredData(storageVersion: string, version: string): readonly Finding[];
+  /** Which of these settings of the plan this version would accept without effect. */
+  findIgnoredSettings(names: readonly string[], version: string): readonly Finding[];
   /** Why this version can't run a member at all. */
   checkVersion(version: string): readonly Finding[];
   /** Known flaws in how this version enforces permissions. */

@@ -8,6 +8,7 @@ import { WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
 import type { Engine } from './engine.js';
 import type { EtcdVersion } from './etcd-flags.js';
+import { findIgnoredSettings } from './etcd-settings.js';
 import { findEtcdTool } from './etcd-tools.js';
 import {
   checkRestoredData,
@@ -60,6 +61,7 @@ export const etcdEngine: Engine = {
   checkUpgrade,
   upgradeWarnings,
   checkRestoredData,
+  findIgnoredSettings,
   checkVersion,
   versionWarnings,
 

@@ -43,6 +43,7 @@ export const includedEngine: Engine = {
   checkUpgrade: () => [],
   upgradeWarnings: () => [],
   checkRestoredData: () => [],
+  findIgnoredSettings: () => [],
   checkVersion: () => [],
   versionWarnings: () => [],
 

@@ -105,6 +105,8 @@ export interface MemberLayout {
 
 /** Observes and changes the members. */
 export interface MemberDriver {
+  /** Refuses settings that would have no effect. Absent if only a host can tell. @throws WizardError `plan-refused` */
+  checkSettings?(dir: string): Promise<void>;
   /** Whether members can be restarted with a new CA even if no client can connect to them. */
   readonly restartsBlindly: boolean;
   /** How long a member may take to become healthy. */

@@ -170,3 +170,20 @@ test('versions of etcd that do not enforce all permissions get a warning', (t) =
     ['3.4.23', '3.5.32', '3.6.13', '3.7.0'],
   );
 });
+
+test("a setting that the host's version of etcd would ignore is refused, with its replacement", (t) => {
+  const withSetting = (name: string, version: string, lines = ''): string =>
+    check(lines, { engine: 'etcd', version, member: { settings: { [name]: '1h' } } });
+  t.regex(
+    withSetting('corrupt-check-time', '3.4.23'),
+    /ignores the setting corrupt-check-time; use experimental-corrupt-check-time /,
+  );
+  t.regex(withSetting('experimental-initial-corrupt-check', '3.7.1'), /; use feature-gates /);
+  t.regex(withSetting('log-format', '3.5.33'), /; remove log-format /);
+  for (const name of ['corrupt-check-time', 'experimental-corrupt-check-time']) t.is(withSetting(name, '3.6.14'), '');
+
+  const installed = (version: string): string =>
+    `program /opt/quorate/old\nversion ${version}\ndata member\nsetting ETCD_NAME=m1\nsetting ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME=1h\n`;
+  t.regex(withSetting('experimental-corrupt-check-time', '3.7.1', installed('3.6.14')), /; use corrupt-check-time /);
+  t.notRegex(withSetting('experimental-corrupt-check-time', '3.7.1', installed('3.7.1')), /ignores/);
+});

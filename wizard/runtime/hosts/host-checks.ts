@@ -1,11 +1,12 @@
 // Whether a member can run on a host. Pure.
 
+import { flagToEnvName } from '#cluster/settings';
 import { engineFor } from '../../engine/engines.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js';
-import { listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
+import { effectiveSettings, listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
 import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
 
@@ -95,6 +96,13 @@ function versionChange({ facts, release, isAdopted, versions, restored }: HostCh
     : { from: present, to: release.version, running: versions };
 }
 
+/** Leaves out the settings that the host already has with this version, so that they block no restart or recovery. */
+function settingsToCheck(check: HostCheckInput): readonly string[] {
+  const names = Object.keys(effectiveSettings(check.plan, check.member));
+  if (versionChange(check) !== undefined) return names;
+  return names.filter((name) => !check.facts.settings.has(flagToEnvName(name)));
+}
+
 function checkVersion(check: HostCheckInput): readonly Finding[] {
   const { plan, facts, release, isAdopted, restored } = check;
   const engine = engineFor(plan);
@@ -103,6 +111,7 @@ function checkVersion(check: HostCheckInput): readonly Finding[] {
   const change = versionChange(check);
   return [
     ...engine.checkVersion(version),
+    ...engine.findIgnoredSettings(settingsToCheck(check), version),
     ...(change === undefined ? [] : engine.checkUpgrade(change)),
     ...(restored === undefined ? [] : engine.checkRestoredData(restored.storageVersion, version)),
   ];
@@ -190,9 +199,14 @@ export function hostWarnings(check: HostCheckInput): readonly string[] {
     // Debian starts an etcd when its package is installed.
     ...when(!isAdopted && runsForeignEtcd(facts), 'another etcd runs there: it will be stopped, and its data is kept'),
   ];
+  const version = (release ?? facts.release)?.version ?? '';
+  const ofVersion = [
+    ...engine.versionWarnings(version),
+    ...engine.findIgnoredSettings(Object.keys(effectiveSettings(plan, member)), version),
+  ];
   return [
     ...own.map(({ what }) => `${member.name}: ${what}`),
-    ...engine.versionWarnings((release ?? facts.release)?.version ?? '').map(({ what, hint }) => `${what}; ${hint}`),
+    ...ofVersion.map(({ what, hint }) => `${what}; ${hint}`),
     ...(change === undefined ? [] : engine.upgradeWarnings(change)),
   ];
 }

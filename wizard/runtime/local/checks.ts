@@ -9,6 +9,7 @@ import { dataFolder } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
 import { checkPorts, portFault } from '../ports.js';
 import type { MemberFault } from '../runtime.js';
+import { ignoredSettingWarnings } from './ignored-settings.js';
 import { dataState } from './member-data.js';
 import { dataFault, tooFewMembersError } from './member-faults.js';
 
@@ -22,7 +23,7 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
   readonly newCluster?: boolean;
   /** Applies changes of users and roles. Otherwise that is done only for a new or restored cluster. */
   readonly appliesAccess?: boolean;
-  /** Gets a line for each of those changes. */
+  /** Gets a line for each of those changes, and warnings. */
   readonly say?: (text: string) => void;
 }
 
@@ -33,6 +34,7 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
 export async function findStartupFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
   const { plan, dir } = options;
   const { members } = plan;
+  for (const warning of await ignoredSettingWarnings(plan, idle)) options.say?.(warning);
   const leaving = idle.find(({ name }) => name === options.leaving);
   const states = await Promise.all(members.map((member) => dataState(plan, dir, member)));
   const hasBegun = states.includes('there');

@@ -24,6 +24,7 @@ import { requirePeerDomainApplied } from '../peer-domain.js';
 import { checkPorts } from '../ports.js';
 import { checkNewPorts, hasDifferentAddress } from './addresses.js';
 import { DataFolder } from './data-folder.js';
+import { refuseIgnoredSettings } from './ignored-settings.js';
 import { knownAddress, rememberMembers } from './known-members.js';
 import { buildLaunchCommand } from './launch.js';
 import { dataFault, inspectLocalData } from './member-faults.js';
@@ -127,6 +128,7 @@ export class LocalDriver implements RolloutDriver {
   async #checkEngine(name: string): Promise<void> {
     const engine = engineFor(this.#plan);
     await engine.executable();
+    await refuseIgnoredSettings(this.#plan, this.#dir);
     const staged = join(this.#dir, restoredFolder, name);
     if (await pathExists(staged)) await requireReadableData(engine, staged, await engine.localVersion());
   }

@@ -15,6 +15,7 @@ import { checkPorts } from '../ports.js';
 import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
 import { rejectIfCopyIsRunning } from './copies.js';
 import { DataFolder } from './data-folder.js';
+import { refuseIgnoredSettings } from './ignored-settings.js';
 import { forgetMember, knownAddress, rememberMembers } from './known-members.js';
 import { localDataFolder, localSettings } from './launch.js';
 import { diagnoseUnresponsive, readStopReason, stopReasonTexts } from './member-faults.js';
@@ -78,6 +79,7 @@ function driverOf(plan: Plan): MemberDriver {
     pendingChanges: async () => [],
     confirmChange: async () => true,
     describeCrlCopies: async () => ['members on this machine use the new list'],
+    checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
     openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
     stoppedMembers,

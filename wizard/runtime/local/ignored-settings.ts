@@ -1,0 +1,37 @@
+// Compares the plan's settings with the version that is installed on this machine.
+
+import { join } from 'node:path';
+import { flagToEnvName } from '#cluster/settings';
+import { readTextIfPresent } from '#pki';
+import { engineFor } from '../../engine/engines.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Finding } from '../../errors/finding.js';
+import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
+import { memberFiles, memberFolder } from '../../workspace/layout.js';
+
+const settingNames = (plan: Plan, member: Member): string[] => Object.keys(effectiveSettings(plan, member));
+
+async function findIgnored(plan: Plan, names: readonly string[]): Promise<readonly Finding[]> {
+  if (names.length === 0) return [];
+  const engine = engineFor(plan);
+  return engine.findIgnoredSettings([...new Set(names)], (await engine.localVersion()) ?? '');
+}
+
+/** Settings that were applied before are exempt, so that they block no restart or recovery. @throws WizardError `plan-refused` */
+export async function refuseIgnoredSettings(plan: Plan, dir: string): Promise<void> {
+  const added: string[] = [];
+  for (const member of plan.members) {
+    const names = settingNames(plan, member);
+    if (names.length === 0) continue;
+    const applied = (await readTextIfPresent(join(dir, memberFolder(member.name), memberFiles.environment))) ?? '';
+    added.push(...names.filter((name) => !applied.includes(`${flagToEnvName(name)}=`)));
+  }
+  const [finding] = await findIgnored(plan, added);
+  if (finding !== undefined) throw new WizardError('plan-refused', finding.what, { hint: finding.hint });
+}
+
+/** For members that are about to start, perhaps with an etcd that the system has upgraded. */
+export async function ignoredSettingWarnings(plan: Plan, members: readonly Member[]): Promise<readonly string[]> {
+  const names = members.flatMap((member) => settingNames(plan, member));
+  return (await findIgnored(plan, names)).map(({ what, hint }) => `warning: ${what}; ${hint}`);
+}
