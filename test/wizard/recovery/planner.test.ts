@@ -115,6 +115,18 @@ const cases: readonly (readonly [title: string, situation: Case, outcome: string
     { ...restartedEmpty, named: ['m2', 'm3'] },
     'majority-lost m2,m3; loss: log m1',
   ],
+  [
+    'the longest log is kept without a question, even if its store has applied less of it',
+    {
+      members: {
+        m1: { state: 'damaged' },
+        m2: { state: 'damaged', stored: stored({ last: { term: 2, index: 25 }, revision: 8 }) },
+        m3: lost,
+      },
+      named: ['m3'],
+    },
+    'majority-lost m3; loss: log m2',
+  ],
   ['two writable clusters need a decision', { clusters: split }, 'refuses: two-clusters m3'],
   [
     'naming the members of one cluster keeps the other',

@@ -140,6 +140,20 @@ async function describeCluster(
   };
 }
 
+interface Follower {
+  readonly status: { readonly header: { readonly clusterId: bigint }; readonly leader: bigint };
+}
+
+/** The cluster ID alone is not enough: --force-new-cluster keeps it, so the old and the new cluster differ only in their leaders. */
+export function groupByCluster<Item extends Follower>(responders: readonly Item[]): Item[][] {
+  const groups = new Map<string, Item[]>();
+  for (const responder of responders) {
+    const key = `${responder.status.header.clusterId} ${responder.status.leader}`;
+    groups.set(key, [...(groups.get(key) ?? []), responder]);
+  }
+  return [...groups.values()];
+}
+
 /** @param planned the plan's members, where they run @param others further addresses that members have or had */
 export async function findLiveClusters(
   workspace: Workspace,
@@ -147,11 +161,7 @@ export async function findLiveClusters(
   others: readonly Member[],
 ): Promise<readonly LiveCluster[]> {
   const addresses = new Map([...others, ...planned].map((member) => [clientUrl(member), member]));
-  const groups = new Map<string, Responder[]>();
-  for (const responder of await findResponders(workspace, [...addresses.values()])) {
-    const key = `${responder.status.header.clusterId} ${responder.status.leader}`;
-    groups.set(key, [...(groups.get(key) ?? []), responder]);
-  }
-  const clusters = await mapConcurrent([...groups.values()], (group) => describeCluster(workspace, group, planned));
+  const groups = groupByCluster(await findResponders(workspace, [...addresses.values()]));
+  const clusters = await mapConcurrent(groups, (group) => describeCluster(workspace, group, planned));
   return clusters.filter((cluster) => cluster !== undefined);
 }
