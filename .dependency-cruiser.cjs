@@ -54,7 +54,7 @@ const layersByFolder = {
     ['ledger', 'policy', 'lint', 'token'],
     ['x509'],
     ['files'],
-    ['errors'],
+    ['errors', 'commands'],
   ],
   wizard: [
     ['cli', 'index'],
@@ -105,7 +105,7 @@ module.exports = {
     only(
       'wizard-uses-entry-points',
       '^wizard/',
-      '^(wizard/|((pki|cluster|templates)/index|cluster/(server|settings|snapshots))\\.ts$)',
+      '^(wizard/|((pki|cluster|templates)/index|pki/commands|cluster/(server|settings|snapshots))\\.ts$)',
       'a module is imported through its entry points',
     ),
     only(

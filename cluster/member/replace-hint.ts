@@ -6,7 +6,7 @@ const damages: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>(['store
 /**
  * Adds a hint to errors about damaged data, if there are other members: the command that replaces this member, which
  * then gets its data from them. Not added to errors of the disk itself (`errno`), because replacing the member would
- * fail as well.
+ * fail as well. Programs read the detail `needsReplacement` instead of the hint.
  */
 export function withReplaceHint<Failure>(
   error: Failure,
@@ -15,5 +15,10 @@ export function withReplaceHint<Failure>(
   if (!(error instanceof ClusterError) || !damages.has(error.code) || 'errno' in error.details) return error;
   if (initialCluster.length === 1) return error;
   const hint = `replace this member, so that it gets its data from the others: quorate member replace ${name}`;
-  return new ClusterError(error.code, error.message, { ...error.details, hint, cause: error.cause });
+  return new ClusterError(error.code, error.message, {
+    ...error.details,
+    hint,
+    needsReplacement: true,
+    cause: error.cause,
+  });
 }

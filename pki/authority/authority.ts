@@ -1,6 +1,8 @@
 // A certificate authority (CA): a folder with the signing certificate (a root, or an intermediate below one), its key,
 // the ledger of issued certificates and the revocation list.
+
 import type { KeyObject } from 'node:crypto';
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { listFolder } from '../files/read-files.js';
 import { quote } from '../files/text.js';
@@ -278,8 +280,7 @@ export async function rejectExistingAuthority(folder: string): Promise<void> {
   const existing = await authorityState(folder);
   if (existing.state === 'absent') return;
   if (existing.state !== 'whole') throw existing.error;
-  const hint =
-    'a CA is never overwritten: use it, or choose another folder; quorate cert rotate-ca --cert FILE --key FILE replaces the CA of a cluster';
+  const hint = `a CA is never overwritten: use it, or choose another folder; ${command('cert rotate-ca --cert FILE --key FILE')} replaces the CA of a cluster`;
   const { commonName } = existing.certificate;
   throw new PkiError('authority-exists', `${folder} already contains the CA ${commonName}`, { folder, hint });
 }

@@ -1,6 +1,7 @@
 // Reads the folder of a CA. It contains a complete CA, no CA, or an incomplete one, which is an error.
 
 import { join } from 'node:path';
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { listFolder, readText } from '../files/read-files.js';
 import { ledgerFile } from '../ledger/ledger.js';
@@ -89,12 +90,12 @@ export async function readRootPem(folder: string): Promise<string> {
 
 export function authorityPendingError(folder: string): PkiError {
   const request = join(folder, authorityFiles.request);
-  const hint = `let the root CA sign ${request} as a CA certificate, then run: quorate cert ca-install CERTIFICATE --root ROOT`;
+  const hint = `let the root CA sign ${request} as a CA certificate, then run: ${command('cert ca-install CERTIFICATE --root ROOT')}`;
   return new PkiError('authority-waiting', `the CA in ${folder} is waiting for its certificate`, { folder, hint });
 }
 
 export function authorityAbsentError(folder: string): PkiError {
-  const hint = 'create it with quorate init, or with quorate apply if there is a plan';
+  const hint = `create it with ${command('init')}, or with ${command('apply')} if there is a plan`;
   return new PkiError('authority-absent', `there is no CA in ${folder}`, { folder, hint });
 }
 

@@ -2,6 +2,7 @@
 
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readText } from '../files/read-files.js';
 import {
@@ -144,7 +145,7 @@ export async function installAuthority({
 }
 
 function nothingAsked(folder: string): PkiError {
-  const hint = 'create one with quorate cert ca-request';
+  const hint = `create one with ${command('cert ca-request')}`;
   return new PkiError('authority-absent', `there is no certificate signing request in ${folder}`, { folder, hint });
 }
 
@@ -170,7 +171,7 @@ async function renewAuthority(
     ...(keyMatchesCertificate(keyOf(rootOf(chain)), rootOf(existing)) ? [] : ['its root differs']),
   ];
   if (reasons.length > 0) {
-    const hint = 'members and clients would reject it; quorate cert rotate-ca replaces a CA step by step';
+    const hint = `members and clients would reject it; ${command('cert rotate-ca')} replaces a CA step by step`;
     const what = `the certificate does not renew ${existing.certificate.commonName}: ${reasons.join('; ')}`;
     throw new PkiError('authority-refused', what, { reasons, hint });
   }

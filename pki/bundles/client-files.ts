@@ -1,5 +1,6 @@
 // Reads the files with which an etcd client authenticates and verifies servers.
 
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readCertificates } from '../x509/bundle.js';
 import { keyMatchesCertificate, pemOf } from '../x509/certificate.js';
@@ -32,7 +33,7 @@ export async function readClientFiles({ ca, certificate, key }: ClientFilePaths)
   ]);
   const [leaf] = chain ?? [];
   if (leaf !== undefined && privateKey !== undefined && !keyMatchesCertificate(privateKey, leaf)) {
-    const hint = 'use a certificate with its own key; quorate cert verify checks them';
+    const hint = `use a certificate with its own key; ${command('cert verify')} checks them`;
     throw new PkiError('bundle-refused', `${key} is not the key of ${certificate}`, { certificate, key, hint });
   }
   return {

@@ -2,6 +2,7 @@
 // caller's request and the profile, not the CSR. A CSR for another name or for a CA certificate is refused, because its
 // author would get a different certificate than expected. Other requests beyond the profile are ignored, with a note.
 
+import { command } from '../commands.js';
 import { quote } from '../files/text.js';
 import { type Certificate, keyMatchesCertificate } from '../x509/certificate.js';
 import { type CertificateRequest, subjectValues } from '../x509/csr.js';
@@ -72,7 +73,7 @@ function askedNameFindings(asked: readonly RequestedName[], granted: readonly st
     return [
       refusal(
         `${quote(value)} of the request is not one of the granted names`,
-        'grant it with quorate cert issue --san, or ask for a new request without it',
+        `grant it with ${command('cert issue --san NAME')}, or ask for a new request without it`,
       ),
     ];
   });

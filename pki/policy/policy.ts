@@ -1,6 +1,8 @@
 // Checks whether a request can be granted with its profile. Returns every reason against it, so that users can fix all
 // at once.
+
 import type { KeyObject } from 'node:crypto';
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { invisibleCharacters, quote } from '../files/text.js';
 import { type AuthorityChain, certificatesOf, dayMs } from '../x509/certificate.js';
@@ -122,7 +124,7 @@ export function constraintFindings({ names, commonName }: RequestedNames, chain:
   const domain = needsPeerDomain ? findPeerDomain(chain) : undefined;
   const hint =
     domain === undefined
-      ? "use other names, or replace the CA first: add the names to pki.nameConstraints and run quorate cert rotate-ca, or with a company's CA that allows them, quorate cert rotate-ca --cert FILE --key FILE"
+      ? `use other names, or replace the CA first: add the names to pki.nameConstraints and run ${command('cert rotate-ca')}, or with a company's CA that allows them, ${command('cert rotate-ca --cert FILE --key FILE')}`
       : `set pki.peerDomain to ${domain} in the plan`;
   return fieldFindings('names', [...new Set(reasons)], hint);
 }
@@ -183,7 +185,7 @@ export const intermediateCaFindings = (
   ...fieldFindings(
     'authority',
     authority.signsAuthorities ? [] : ['its path length does not allow another CA below it'],
-    'quorate cert rotate-ca creates a CA that can sign an intermediate CA for the portal; for a company CA, add --cert FILE --key FILE of one with pathlen:1',
+    `${command('cert rotate-ca')} creates a CA that can sign an intermediate CA for the portal; for a company CA, add --cert FILE --key FILE of one with pathlen:1`,
   ),
 ];
 
@@ -248,11 +250,10 @@ function daysReasons(days: number, { daysMax }: Profile): string[] {
 function authorityFindings({ notBefore, notAfter }: Validity, now: Date): FieldFinding[] {
   const at = `the clock says ${now.toISOString()}`;
   if (now >= notAfter) {
-    const hint = 'quorate cert rotate-ca replaces it and issues all certificates again';
+    const hint = `${command('cert rotate-ca')} replaces it and issues all certificates again`;
     return [{ field: 'authority', reason: `it expired at ${notAfter.toISOString()}, and ${at}`, hint }];
   }
   if (now >= notBefore) return [];
-  const hint =
-    'set the clock of this machine: timedatectl set-ntp true; if it was ahead when the CA was created, replace the CA: quorate cert rotate-ca';
+  const hint = `set the clock of this machine: timedatectl set-ntp true; if it was ahead when the CA was created, replace the CA: ${command('cert rotate-ca')}`;
   return [{ field: 'authority', reason: `it is not valid before ${notBefore.toISOString()}, and ${at}`, hint }];
 }

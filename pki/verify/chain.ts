@@ -1,6 +1,7 @@
 // Checks a certificate chain as a server would present it.
 
 import type { X509Certificate } from 'node:crypto';
+import { command } from '../commands.js';
 import { buildChain } from '../x509/bundle.js';
 import {
   type AuthorityChain,
@@ -47,13 +48,13 @@ export function chainFindings(options: ChainOptions): Finding[] {
     if (now < authority.notAfter) continue;
     const at = authority === chain.authority ? caPath : path;
     const message = `the CA ${authority.commonName} expired at ${authority.notAfter.toISOString()}`;
-    findings.push(errorFinding(at, 'authority-expired', message, 'replace the CA: quorate cert rotate-ca'));
+    findings.push(errorFinding(at, 'authority-expired', message, `replace the CA: ${command('cert rotate-ca')}`));
   }
   const first = above.find(({ notAfter }) => notAfter < leaf.notAfter);
   if (first !== undefined && now < first.notAfter) {
     const message = `valid until ${leaf.notAfter.toISOString()}, but its CA ${first.commonName} only until ${first.notAfter.toISOString()}`;
     findings.push(
-      warningFinding(path, 'outlives-authority', message, 'replace the CA before then: quorate cert rotate-ca'),
+      warningFinding(path, 'outlives-authority', message, `replace the CA before then: ${command('cert rotate-ca')}`),
     );
   }
   return findings;

@@ -1,3 +1,4 @@
+import { command } from '../commands.js';
 import type { Certificate } from '../x509/certificate.js';
 import { dayMs } from '../x509/certificate.js';
 import type { Finding } from './finding.js';
@@ -26,7 +27,7 @@ export function dateFindings(leaf: Certificate, path: string, now: Date): Findin
   const left = daysLeft(leaf, now);
   const at = { path, daysLeft: left } as const;
   if (now >= leaf.notAfter) {
-    const [message, hint] = [`expired at ${leaf.notAfter.toISOString()}`, 'issue it again: quorate cert renew'];
+    const [message, hint] = [`expired at ${leaf.notAfter.toISOString()}`, `issue it again: ${command('cert renew')}`];
     return [{ ...at, code: 'expired', severity: 'error', message, hint }];
   }
   if (now < leaf.notBefore) {
@@ -42,6 +43,6 @@ export function dateFindings(leaf: Certificate, path: string, now: Date): Findin
     ];
   }
   if (now < renewalTime(leaf)) return [];
-  const [message, hint] = [`expires in ${left} days`, 'renew it before that: quorate cert renew'];
+  const [message, hint] = [`expires in ${left} days`, `renew it before that: ${command('cert renew')}`];
   return [{ ...at, code: 'expires-soon', severity: 'warning', message, hint }];
 }

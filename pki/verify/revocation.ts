@@ -1,5 +1,6 @@
 // Reads and checks revocation lists.
 
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import type { LedgerEntry } from '../ledger/entry.js';
@@ -72,7 +73,7 @@ export async function inspectCrl(
   trusted: readonly Certificate[],
   now: Date,
 ): Promise<{ readonly findings: Finding[]; readonly list?: ParsedCrl }> {
-  const renew = 'create a new one: quorate cert crl --renew';
+  const renew = `create a new one: ${command('cert crl --renew')}`;
   let lists: Lists;
   try {
     lists = await readLists(path);
@@ -173,6 +174,6 @@ export function ledgerFindings(leaf: Certificate, path: string, register: Ledger
     return [errorFinding(path, 'revoked', message, 'issue it again with a new key')];
   }
   const what = entry === undefined ? 'does not contain its serial' : 'has another certificate with its serial';
-  const hint = 'find out who signed it; if that is impossible, replace the CA: quorate cert rotate-ca';
+  const hint = `find out who signed it; if that is impossible, replace the CA: ${command('cert rotate-ca')}`;
   return [errorFinding(path, 'not-in-ledger', `signed by the CA, but the ledger ${what} (${leaf.serial})`, hint)];
 }

@@ -1,6 +1,7 @@
 // Reads a certificate with its key, intermediates and CA.
 
 import type { KeyObject } from 'node:crypto';
+import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import { type Certificate, isSignedBy, keyMatchesCertificate, parseCertificate } from './certificate.js';
@@ -108,7 +109,7 @@ export const trustAnchorsOf = ({ trusted }: Pick<Bundle, 'trusted'>): readonly C
   trusted.filter((each) => !trusted.some((other) => other !== each && isSignedBy(each, other)));
 
 function refused(reasons: readonly string[], paths: BundlePaths): PkiError {
-  const hint = 'use files that were issued together (--key, --ca); quorate cert verify checks them';
+  const hint = `use files that were issued together (--key, --ca); ${command('cert verify')} checks them`;
   return new PkiError('bundle-refused', reasons.join('; '), { ...paths, reasons, hint });
 }
 

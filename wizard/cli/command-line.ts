@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { withCaller } from '../errors/hints.js';
+import { addStoreHint } from '../errors/store-hints.js';
 import { findClosestMatch } from '../text/nearest.js';
 import { version } from '../version.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
@@ -129,7 +130,7 @@ function addCommand(
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {
         const { addMemberStateToError } = await import('./commands/not-running.js');
-        throw await addMemberStateToError(error, context, all);
+        throw addStoreHint(await addMemberStateToError(error, context, all));
       } finally {
         context.terminal.showNextSteps();
       }

@@ -1,5 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { asCancelled, exitCodes } from '../errors/errors.js';
+import { isStoreError } from '../errors/store-hints.js';
+import { errorCodeLine } from '../runtime/log-patterns.js';
 import { commands } from './commands/catalogue.js';
 import { secretVariables } from './given-secrets.js';
 import { runCli } from './program.js';
@@ -53,5 +55,7 @@ try {
   });
 } catch (error) {
   process.exitCode = reportError(terminal, controller.signal.aborted ? asCancelled(error) : error);
+  if (args[0] === 'serve' && isStoreError(error) && process.exitCode !== exitCodes.usage)
+    terminal.say(errorCodeLine(error));
 }
 setTimeout(() => process.exit(), leftOpenMs).unref();

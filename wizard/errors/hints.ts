@@ -1,6 +1,7 @@
 // Renders the commands that messages suggest, so that they can be run exactly as printed.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { setCommandRenderer } from '#pki/commands';
 import { quoteShellIfNeeded } from '#templates';
 
 /** How the user called Quorate. */
@@ -49,9 +50,21 @@ export function renderCommand(words: readonly string[]): string {
 export const command = (words: string, ...values: readonly string[]): string =>
   renderCommand([...words.split(' '), ...values]);
 
+setCommandRenderer(command);
+
 /** A command on another cluster's DIR. */
 export const commandOn = (dir: string, words: string): string =>
   withCaller({ ...(callers.getStore() ?? defaultCaller), dir }, () => command(words));
+
+/**
+ * Completes a hint of the included store for display. The store does not know DIR, and its hints may come from a member's
+ * log. Those that suggest a command end with it, after a colon.
+ */
+export function completeStoreHint(hint: string): string {
+  const { program, dir } = callers.getStore() ?? defaultCaller;
+  const option = dir === undefined ? '' : ` --dir ${quoteShellIfNeeded(dir)}`;
+  return hint.replace(/: quorate (?!.* --dir )([^,;]+)$/, (_, words: string) => `: ${program} ${words}${option}`);
+}
 
 const renderStep = (step: NextStep): string =>
   [step.text, step.command && renderCommand(step.command)].filter((part) => part !== undefined).join(': ');

@@ -1,5 +1,5 @@
-import type { ClusterErrorCode } from '#cluster';
-import { command } from './hints.js';
+import type { ClusterError, ClusterErrorCode } from '#cluster';
+import { command, completeStoreHint } from './hints.js';
 
 // Hints for store errors, whose messages come from etcd and have none.
 
@@ -13,13 +13,24 @@ const hints = (): Partial<Record<ClusterErrorCode, string>> => ({
   'too-many-learners': `another new member is still a learner: ${command('member list')} shows it; start it, or remove it with etcdctl member remove ID`,
 });
 
-export const storeErrorHint = ({
-  code,
-  hint,
-}: {
+interface CodedError {
+  readonly name?: string;
   readonly code: string;
   readonly hint?: unknown;
-}): string | undefined => (typeof hint === 'string' ? hint : hints()[code as ClusterErrorCode]);
+}
+
+export function storeErrorHint({ name, code, hint }: CodedError): string | undefined {
+  if (typeof hint !== 'string') return hints()[code as ClusterErrorCode];
+  return name === 'ClusterError' ? completeStoreHint(hint) : hint;
+}
+
+// By name, because importing the class would load the client.
+export const isStoreError = (error: unknown): error is ClusterError =>
+  error instanceof Error && error.name === 'ClusterError';
+
+/** Gives a store error its hint while the caller is known, since it may be reported later. */
+export const addStoreHint = (error: unknown): unknown =>
+  isStoreError(error) ? Object.assign(error, { hint: storeErrorHint(error) }) : error;
 
 /** Whether the store responded, but rejected the user. */
 export const isAuthError = ({ code }: { readonly code: string }): boolean =>

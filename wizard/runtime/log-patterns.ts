@@ -1,11 +1,15 @@
 // Finds out from the log of either engine why a member exited.
 
+import type { ClusterError } from '#cluster';
+
 export interface ExitReason {
   readonly text: string;
   /** Not an error, but the end of the log. */
   readonly isTail?: true;
   /** The hint that the member printed. */
   readonly hint?: string;
+  /** From `errorCodeLine`. etcd and earlier releases log none. */
+  readonly code?: string;
 }
 
 /** The last line of etcd; a stack trace may follow. */
@@ -13,6 +17,13 @@ const fatalLinePattern = /^\{"level":"(fatal|panic|dpanic)"|^\d{4}-\d\d-\d\d [\d
 
 const lostDataPattern =
   /damaged|not whole|no usable store|is missing|already been (started|bootstrapped)|cannot open database|invalid database|crc mismatch|\bwal: |\bsnap(shotter)?: |out of range|removed from the cluster/i;
+
+// Later releases read these codes in logs, so they must not change.
+const dataUnusable = 'data-unusable';
+const diskFailed = 'disk-failed';
+
+/** The wording of releases that log no code. */
+const releasedHints = { replace: 'member replace', restart: 'start the member again' };
 
 /** Causes outside the data. The engines report some of them in the same words as damage: `cannot open database …`. */
 const hostProblems: readonly (readonly [pattern: RegExp, remedy: string])[] = [
@@ -31,8 +42,15 @@ export const hostRemedy = ({ text }: ExitReason): string | undefined =>
   hostProblems.find(([pattern]) => pattern.test(text))?.[1];
 
 /** Whether a restart does not help, because the member's data is unusable. */
-export const meansLostData = ({ text, hint }: ExitReason): boolean =>
-  hostRemedy({ text }) === undefined && (lostDataPattern.test(text) || hint?.includes('member replace') === true);
+export function meansLostData({ text, hint, code }: ExitReason): boolean {
+  if (hostRemedy({ text }) !== undefined) return false;
+  if (lostDataPattern.test(text)) return true;
+  return code === undefined ? hint?.includes(releasedHints.replace) === true : code === dataUnusable;
+}
+
+/** Whether the member can be started again once its disk is repaired. */
+export const meansDiskFailure = ({ hint, code }: ExitReason): boolean =>
+  code === undefined ? hint?.includes(releasedHints.restart) === true : code === diskFailed;
 
 /** Both sides log this, so it does not show which of them has the wrong data. */
 export const mentionsOtherCluster = (log: string): boolean =>
@@ -40,12 +58,24 @@ export const mentionsOtherCluster = (log: string): boolean =>
 
 const errorStart = 'error: ';
 const hintStart = 'hint: ';
+const codeStart = 'code: ';
+
+/** The line with which `quorate serve` ends after an error and its hint. */
+export function errorCodeLine({ code, details }: ClusterError): string {
+  if (details.needsReplacement === true) return codeStart + dataUnusable;
+  return codeStart + (code === 'disk-full' || 'errno' in details ? diskFailed : code);
+}
+
+const isErrorField = (line: string): boolean => line.startsWith(hintStart) || line.startsWith(codeStart);
+
+const fieldValue = (lines: readonly string[], start: string): string | undefined =>
+  lines.find((line) => line.startsWith(start))?.slice(start.length);
 
 /** A line that a running member writes: JSON, or etcd 3.4's `2026-01-31 12:00:00.000000 I | …`. */
 const ordinary = /^\{"level":"(debug|info|warn|error)"|^\d{4}-\d\d-\d\d [\d:.]+ [DINWE] \| /;
 
 /**
- * The error that a member exited with: what `quorate serve` prints as `error: …`, `hint: …`, or etcd's last fatal line.
+ * The error that a member exited with: what `quorate serve` prints as `error: …`, `hint: …` and `code: …`, or etcd's last fatal line.
  */
 export function finalError(lines: readonly string[]): ExitReason | undefined {
   const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
@@ -54,10 +84,11 @@ export function finalError(lines: readonly string[]): ExitReason | undefined {
     const fatal = said.findIndex((line) => fatalLinePattern.test(line));
     return fatal === -1 ? undefined : etcdExitReason(said.slice(fatal));
   }
-  const at = said.findIndex((line, position) => position > from && line.startsWith(hintStart));
+  const at = said.findIndex((line, position) => position > from && isErrorField(line));
   const text = said.slice(from, at === -1 ? undefined : at).join('\n');
-  const hint = at === -1 ? undefined : said[at]?.slice(hintStart.length);
-  return { text: text.slice(errorStart.length), ...(hint === undefined ? {} : { hint }) };
+  const hint = fieldValue(said.slice(from), hintStart);
+  const code = fieldValue(said.slice(from), codeStart);
+  return { text: text.slice(errorStart.length), ...(hint && { hint }), ...(code && { code }) };
 }
 
 /** bbolt has no checksums, and crashes on a bad page with any message. Only the top of the stack trace identifies it. */
@@ -92,6 +123,5 @@ export function lastExitReason(lines: readonly string[]): ExitReason | undefined
   const at = findExitLine(lines);
   if (at === -1 || lines.slice(at).some((line) => line.includes('ready to serve'))) return undefined;
   if (lines[at]?.startsWith(errorStart) !== true) return etcdExitReason(lines.slice(at));
-  const hint = lines.slice(at + 1, at + 4).find((line) => line.startsWith(hintStart));
-  return finalError([lines[at] ?? '', ...(hint === undefined ? [] : [hint])]);
+  return finalError([lines[at] ?? '', ...lines.slice(at + 1, at + 5).filter(isErrorField)]);
 }

@@ -26,7 +26,7 @@ export async function readRestoreId(root: string): Promise<string | undefined> {
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     const hint = 'copy that file from another restored member, or replace this one: quorate member replace NAME';
-    throw new ClusterError('data-dir-refused', `${path} is unreadable`, { path, cause, hint });
+    throw new ClusterError('data-dir-refused', `${path} is unreadable`, { path, cause, hint, needsReplacement: true });
   }
 }
 

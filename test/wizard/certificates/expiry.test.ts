@@ -7,7 +7,7 @@ import test from 'ava';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { runHere } from '../cli/commands/quorate.js';
+import { runHere, runHint } from '../cli/commands/quorate.js';
 import { localCertificate } from '../portal/company-ca.js';
 import { joined, renews } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
@@ -93,8 +93,8 @@ judge('openssl').serial(
       const { code, stdout } = await run('cert renew --check');
       t.is(code, 2);
       t.regex(stdout, new RegExp(`/${name} +due`));
-      const [, hint = ''] = /^hint: quorate ([^,]+)/m.exec((await run(`cert renew ${name}`)).stderr) ?? [];
-      t.is((await run(hint.replace('FOLDER', `${folder}/new`) + option)).code, 0, hint);
+      const [, hint = ''] = /^hint: (quorate [^,]+)/m.exec((await run(`cert renew ${name}`)).stderr) ?? [];
+      t.is((await runHint(hint.replace('FOLDER', `${folder}/new`) + option)).code, 0, hint);
     }
     execFileSync('openssl', 'verify -CAfile ca/pki/ca.crt -verify_hostname db.example.org new/db.crt'.split(' '), {
       cwd: folder,

@@ -9,7 +9,7 @@ import { judge } from '../../judges.js';
 import { authority, ec, workshop } from '../../pki/workshop.js';
 import { freePort } from '../../ports.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { runHere } from '../cli/commands/quorate.js';
+import { runHere, runHint } from '../cli/commands/quorate.js';
 
 const execute = promisify(execFile);
 const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { stdio: 'pipe' });
@@ -112,7 +112,7 @@ test('a DIR that has lost its plan or its CA gets no new CA', async (t) => {
 });
 
 judge('openssl').test('further names of a request are only granted by the line in the hint', async (t) => {
-  const { dir, run, json } = emptyDir(t);
+  const { dir, run } = emptyDir(t);
   const csr = join(dir, '../db.csr');
   const names = 'subjectAltName=DNS:db1.example.org,DNS:db.example.org,IP:10.0.0.1';
   openssl(
@@ -132,8 +132,12 @@ judge('openssl').test('further names of a request are only granted by the line i
   );
   const { code, stderr } = await run('cert', 'issue', 'server', '--csr', csr, '--yes');
   t.is(code, 1);
-  const [, line = ''] = /to grant them: quorate (.*) --dir/.exec(stderr) ?? [];
-  t.deepEqual((await json(...line.split(' '))).names, ['db1.example.org', 'db.example.org', '10.0.0.1']);
+  const [, line = ''] = /to grant them: (.*)/.exec(stderr) ?? [];
+  t.deepEqual(JSON.parse((await runHint(`${line} --json`)).stdout).names, [
+    'db1.example.org',
+    'db.example.org',
+    '10.0.0.1',
+  ]);
 });
 
 judge('openssl').test(

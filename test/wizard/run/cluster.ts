@@ -96,15 +96,15 @@ export async function plannedCluster(
     members.push({ name: `m${number}`, clientPort: await freePort(), peerPort: await freePort() });
   const plan = join(dir, 'quorate.yaml');
   writeFileSync(plan, planText(count, engine, members));
+  // A suggested command names DIR itself, and is run as it is.
+  const onDir = (args: readonly string[]) => (args.includes('--dir') ? args : [...args, '--dir', dir]);
   const cluster: TestCluster = {
     dir,
     members,
     at: (path) => join(dir, path),
     run: (args, environment) =>
-      environment === undefined && !runsOn(args)
-        ? runHere([...args, '--dir', dir])
-        : quorate([...args, '--dir', dir], '', environment),
-    start: (args, environment) => start([...args, '--dir', dir], '', environment),
+      environment === undefined && !runsOn(args) ? runHere(onDir(args)) : quorate(onDir(args), '', environment),
+    start: (args, environment) => start(onDir(args), '', environment),
     pid: (member) => {
       try {
         return Number(readFileSync(join(dir, 'run', `${member}.pid`), 'utf8').split('\n')[0]);

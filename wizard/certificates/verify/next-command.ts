@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Finding, FindingCode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { command } from '../../errors/hints.js';
+import { renderCommand } from '../../errors/hints.js';
 import type { VerifyTarget } from './subject.js';
 
 // Finds the command that fixes a problem.
@@ -23,32 +23,46 @@ const fixes: readonly (readonly [Fix, readonly FindingCode[]])[] = [
 
 const moved = (path: string): string => `mv ${quoteShellIfNeeded(path)} ${quoteShellIfNeeded(`${path}.old`)}`;
 
+export interface FindingWithFix extends Finding {
+  /** What to do next, as text. */
+  readonly next?: string;
+  /** The arguments of `quorate`, if `next` is only that command. */
+  readonly command?: readonly string[];
+}
+
+type FixCommand = Pick<FindingWithFix, 'next' | 'command'>;
+
+/** @param obstacles files that have to be moved away first */
+export function fixCommand(command: readonly string[], obstacles: readonly (string | undefined)[] = []): FixCommand {
+  const moves = obstacles.filter((path) => path !== undefined).map(moved);
+  const next = [...moves, renderCommand(command)].join(' && ');
+  return moves.length === 0 ? { next, command } : { next };
+}
+
 /** Adds the next command to each finding. Those that need a new certificate get the same one. */
 export function addFixCommands(
   findings: readonly Finding[],
   subject: VerifyTarget | undefined,
-): readonly (Finding & { readonly next?: string })[] {
+): readonly FindingWithFix[] {
   const [fix] = fixes.find(([, codes]) => findings.some(({ code }) => codes.includes(code))) ?? [];
-  const fixCommand = fix && subject && commandFor(fix, subject);
+  const command = fix && subject && commandFor(fix, subject);
   return findings.map((finding) => {
-    const isFixed = fixCommand !== undefined && fixes.some(([, codes]) => codes.includes(finding.code));
-    const next = isFixed ? fixCommand : finding.hint;
-    return next === undefined ? finding : { ...finding, next };
+    const isFixed = command !== undefined && fixes.some(([, codes]) => codes.includes(finding.code));
+    if (isFixed) return { ...finding, ...command };
+    return finding.hint === undefined ? finding : { ...finding, next: finding.hint };
   });
 }
 
 /** Undefined if another tool created the certificate. */
-function commandFor(fix: Fix, { maker, certificate, key }: VerifyTarget): string | undefined {
+function commandFor(fix: Fix, { maker, certificate, key }: VerifyTarget): FixCommand | undefined {
   if (maker === 'other') return undefined;
-  if ('profile' in maker) {
-    // `cert issue` does not overwrite files.
-    const there = [certificate, ...(key === undefined ? [] : [key])].map(moved);
-    return [...there, command('cert issue', maker.profile, basename(certificate, '.crt'))].join(' && ');
-  }
+  // `cert issue` does not overwrite files.
+  if ('profile' in maker)
+    return fixCommand(['cert', 'issue', maker.profile, basename(certificate, '.crt')], [certificate, key]);
   if (fix === 'renew' || fix === 'new-key') {
     const option = fix === 'new-key' && key !== undefined ? ['--new-key'] : [];
-    return command('cert renew', maker.plan, ...option);
+    return fixCommand(['cert', 'renew', maker.plan, ...option]);
   }
-  const away = fix === 'move-certificate' ? certificate : fix === 'move-key' ? key : undefined;
-  return [...(away === undefined ? [] : [moved(away)]), command('apply')].join(' && ');
+  const damaged = fix === 'move-certificate' ? certificate : fix === 'move-key' ? key : undefined;
+  return fixCommand(['apply'], [damaged]);
 }

@@ -11,12 +11,11 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
-import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { inspectCrlCopies } from '../revoking.js';
-import { addFixCommands } from './next-command.js';
+import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.js';
 import { authorityPaths, trustBundlePaths, type VerifyTarget } from './subject.js';
 
 /** The findings about a file or an endpoint. */
@@ -24,7 +23,7 @@ export interface VerificationResult {
   readonly title: string;
   /** A path, or HOST:PORT. */
   readonly where: string;
-  readonly findings: readonly (Finding & { readonly next?: string })[];
+  readonly findings: readonly FindingWithFix[];
 }
 
 export interface VerifyOptions {
@@ -108,7 +107,7 @@ export async function verifyTrustBundles(plan: Plan, { dir }: VerifyOptions): Pr
     if (missing.length === 0) return [];
     const message = `missing CA certificate: ${missing.map(({ commonName }) => commonName).join(', ')}`;
     const finding = { code: 'trust-differs', severity: 'error', message, path } as const;
-    return [{ title: 'copy of the CA certificate', where: path, findings: [{ ...finding, next: command('apply') }] }];
+    return [{ title: 'copy of the CA certificate', where: path, findings: [{ ...finding, ...fixCommand(['apply']) }] }];
   });
 }
 
@@ -125,7 +124,7 @@ export async function verifyCrlCopies(plan: Plan, { dir }: VerifyOptions): Promi
       return {
         title: 'copy of the revocation list',
         where,
-        findings: [{ ...finding, next: command('apply') }],
+        findings: [{ ...finding, ...fixCommand(['apply']) }],
       };
     });
 }

@@ -7,6 +7,7 @@ import { snapshotStatus } from '#cluster/snapshots';
 import { isFolder, listFolder, pathExists } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { storeErrorHint } from '../../errors/store-hints.js';
 import type { AgeIdentity } from '../../packaging/age.js';
 import { snapshotTime } from '../../store/snapshot-save.js';
 import { pluralize } from '../../text/shown.js';
@@ -51,7 +52,7 @@ function rejectBackup({ dir, signal }: Workspace, path: string, error: unknown, 
   throw new WizardError('files-refused', error.message.replace(decryptedPath(dir), path), {
     cause: error,
     // Such as how to unpack it.
-    hint: error.code === 'snapshot-refused' && !path.endsWith('.age') ? (error.hint ?? hint) : hint,
+    hint: error.code === 'snapshot-refused' && !path.endsWith('.age') ? (storeErrorHint(error) ?? hint) : hint,
   });
 }
 

@@ -1,13 +1,13 @@
 import { statfs } from 'node:fs/promises';
 import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { command, completeStoreHint } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../workspace/pid-files.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
 import { type DataFacts, withFreeSpace } from '../data-facts.js';
 import { upCommandLine } from '../hints.js';
-import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
+import { type ExitReason, hostRemedy, meansDiskFailure, meansLostData } from '../log-patterns.js';
 import type { MemberFault, StopReason } from '../runtime.js';
 import { wasMember } from './known-members.js';
 import { localDataFolder } from './launch.js';
@@ -115,16 +115,17 @@ export async function diagnoseUnresponsive(
 /**
  * Adds the start command to a member's own hint, as after a full disk. The member does not know how it was launched.
  */
-const withCommand = (hint: string | undefined): string | undefined =>
-  hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine()}` : hint;
+function memberHint(reason: ExitReason): string | undefined {
+  if (reason.hint === undefined) return undefined;
+  return meansDiskFailure(reason) ? `${reason.hint}: ${upCommandLine()}` : completeStoreHint(reason.hint);
+}
 
 function faultFromExitReason(plan: Plan, dir: string, name: string, reason: ExitReason): MemberFault {
-  const { text, hint } = reason;
   const hasLostData = meansLostData(reason);
   const next = hasLostData
     ? lostDataCommand(plan, name)
-    : (withCommand(hint) ?? hostRemedy(reason) ?? `look at its log: ${logPath(dir, name)}`);
-  return { name, why: text.replace(/\s*\n\s*/g, ' '), next, hasLostData };
+    : (memberHint(reason) ?? hostRemedy(reason) ?? `look at its log: ${logPath(dir, name)}`);
+  return { name, why: reason.text.replace(/\s*\n\s*/g, ' '), next, hasLostData };
 }
 
 /** For a member that exited, or could not be started. */
@@ -136,6 +137,7 @@ export const faultFromError = (
 ): MemberFault =>
   faultFromExitReason(plan, dir, name, {
     text: typeof details.text === 'string' ? details.text : message,
+    ...(typeof details.memberCode === 'string' && { code: details.memberCode }),
     ...(typeof details.memberHint === 'string' ? { hint: details.memberHint } : hint === undefined ? {} : { hint }),
   });
 

@@ -76,8 +76,7 @@ export const readLastLoggedError = async (dir: string, name: string): Promise<Ex
   finalError(await linesSince(dir, name, 0));
 
 /** Matches the log messages of all engines and releases that explain why a member is isolated. */
-const cutOff =
-  /cluster ID mismatch|belongs to another cluster|already been (started|bootstrapped)|quorate member replace/i;
+const cutOff = /cluster ID mismatch|belongs to another cluster|already been (started|bootstrapped)/i;
 
 /** Why a running member is cut off from the cluster, by its log. @param from where its run begins in the log */
 export async function readIsolationReason(dir: string, name: string, from: number): Promise<string | undefined> {

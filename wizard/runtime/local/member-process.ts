@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { completeStoreHint } from '../../errors/hints.js';
 import { runFolder } from '../../workspace/layout.js';
 import { chownTree, foreignOwner } from '../../workspace/ownership.js';
 import {
@@ -67,14 +68,15 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
         return;
       }
       const how = signal === null ? `ended with code ${code}` : `was killed by ${signal}`;
-      const { text, hint = hostRemedy({ text }), isTail } = await readExitReason(dir, name, logFrom);
+      const { text, hint = hostRemedy({ text }), code: memberCode, isTail } = await readExitReason(dir, name, logFrom);
       const whole = `the whole log is ${logPath(dir, name)}`;
       resolve(
         new WizardError('member-failed', `member ${name} ${how}: ${text}`, {
           ...details,
           text: isTail === true ? `${how}; ${text}` : text,
           memberHint: hint,
-          hint: hint === undefined ? whole : `${hint}; ${whole}`,
+          memberCode,
+          hint: hint === undefined ? whole : `${completeStoreHint(hint)}; ${whole}`,
         }),
       );
     });

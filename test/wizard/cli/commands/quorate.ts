@@ -1,8 +1,9 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once, setMaxListeners } from 'node:events';
 import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { quoteShell } from '#templates';
 import { runCli } from '../../../../wizard/cli/program.js';
 import { reportError } from '../../../../wizard/cli/report.js';
 import { Terminal } from '../../../../wizard/cli/terminal.js';
@@ -28,6 +29,11 @@ const withoutTerminal = (environment: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv
   ...environment,
 });
 
+async function endOf(child: ChildProcessWithoutNullStreams): Promise<Ended> {
+  const [stdout, stderr, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  return { code, stdout, stderr };
+}
+
 export function start(
   args: readonly string[],
   input: string | Buffer = '',
@@ -36,14 +42,19 @@ export function start(
 ): Running {
   const child = spawn(process.execPath, [program, ...args], { env: withoutTerminal(environment) });
   child.stdin.end(input);
-  const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]).then(
-    ([stdout, stderr, [code]]) => ({ code, stdout, stderr }),
-  );
-  return { ended, kill: (signal) => child.kill(signal) };
+  return { ended: endOf(child), kill: (signal) => child.kill(signal) };
 }
 
 /** Runs quorate without a terminal, as a process of its own. */
 export const quorate = (...given: Parameters<typeof start>): Promise<Ended> => start(...given).ended;
+
+/** Runs a suggested command in a shell, exactly as it was printed: nothing else tells it where DIR is. */
+export function runHint(line: string): Promise<Ended> {
+  const script = `quorate() { ${quoteShell(process.execPath)} ${quoteShell(main)} "$@"; }\n${line}`;
+  const child = spawn('sh', ['-c', script], { env: withoutTerminal() });
+  child.stdin.end();
+  return endOf(child);
+}
 
 /** Gathers what is written; it is no terminal. */
 function gathered(): { readonly stream: NodeJS.WriteStream; readonly text: () => string } {

@@ -100,7 +100,6 @@ async function verifyEndpoints(
     ...context,
     plan,
     register,
-
     ca: resolveOptionalPath(given.ca),
     crl: resolveOptionalPath(given.crl),
     credentials: await givenCredentials(given),
