@@ -4,11 +4,18 @@ import type { AccessFacts } from '../access/desired/facts.js';
 import { reportAccess } from '../access/desired/report.js';
 import { planAccess } from '../access/plan-access.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
+import { command, renderHint } from '../errors/hints.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { missingApiServerUserHint } from '../store/client.js';
 import { formatTimestamp, quoteIfNeeded } from '../text/shown.js';
-import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
+import {
+  applyLive,
+  type DoctorFinding,
+  doctorAdvisoryFinding,
+  doctorErrorFinding,
+  doctorWarningFinding,
+} from './finding.js';
 
 // Compares users and roles of the store with the plan and with the issued certificates.
 
@@ -16,20 +23,24 @@ import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding, doctorWa
 export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubernetes: boolean): DoctorFinding[] => {
   if (authIsOn) return [];
   // Without a user of its own the API server would be rejected once auth is enabled.
-  const first = isKubernetes ? `${missingApiServerUserHint}; then ` : '';
-  const hint =
+  const enable =
     plan === undefined
-      ? 'etcdctl user add root; etcdctl user grant-role root root; etcdctl auth enable'
-      : 'quorate bootstrap';
-  return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', `${first}${hint}`)];
+      ? { text: 'etcdctl user add root; etcdctl user grant-role root root; etcdctl auth enable' }
+      : { command: ['bootstrap'] };
+  const hint = isKubernetes ? `${missingApiServerUserHint}; then ${renderHint([enable])}` : [enable];
+  return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', hint)];
 };
 
 export function accessDriftFindings(facts: AccessFacts): DoctorFinding[] {
   const { changes } = planAccess(facts);
   const differences = changes
     .filter(({ action }) => action !== 'keep')
-    .map(({ kind, name, because }) =>
-      doctorWarningFinding('access-differs', `${kind} ${quoteIfNeeded(name)}`, because),
+    .map(({ kind, name, because, diff }) =>
+      doctorWarningFinding(
+        'access-differs',
+        `${kind} ${quoteIfNeeded(name)}`,
+        diff.length === 0 ? because : `${because}: ${diff.join(', ')}`,
+      ),
     );
   return [...differences, ...userFindings(facts)];
 }
@@ -44,7 +55,8 @@ const owners = {
 /** Users who may have access that they should not have, which only an administrator can decide. */
 export function userFindings(facts: AccessFacts): DoctorFinding[] {
   return reportAccess(facts).flatMap(({ name, owner, grants, failingSince, sharedWith }) => {
-    const [where, remove] = [`user ${quoteIfNeeded(name)}`, `quorate user remove ${quoteShellIfNeeded(name)}`];
+    const where = `user ${quoteIfNeeded(name)}`;
+    const remove = command('user remove', name);
     const findings: DoctorFinding[] = [];
     if (failingSince !== undefined && grants.length > 0) {
       const what = `the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`;
@@ -101,15 +113,15 @@ export function userCertificateFindings(
         'certificate-without-user',
         `certificate ${quoteIfNeeded(name)}`,
         'valid, but the store has no user with this name',
-        planned.includes(name) ? 'quorate access apply' : `quorate cert revoke ${quoteShellIfNeeded(name)}`,
+        planned.includes(name) ? applyLive : command('cert revoke', name),
       ),
     ),
   ];
 }
 
 function certificateFix(user: string, planned: readonly string[]): string {
-  if (user === rootUserAndRole) return 'quorate apply';
-  if (planned.includes(user)) return `quorate cert renew ${quoteShellIfNeeded(user)} --new-key`;
+  if (user === rootUserAndRole) return command('apply');
+  if (planned.includes(user)) return command('cert renew', user, '--new-key');
   if (isUncertifiable(user)) return `etcdctl user delete ${quoteShellPrintable(user)}`;
-  return `quorate user add ${quoteShellIfNeeded(user)} --role ROLE; or etcdctl user delete ${quoteShellIfNeeded(user)}`;
+  return `${command('user add', user, '--role', 'ROLE')}; or etcdctl user delete ${quoteShellIfNeeded(user)}`;
 }

@@ -1,23 +1,15 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import {
-  authorityFiles,
-  type ClientFilePaths,
-  type Finding,
-  inspectCertificate,
-  type LedgerLookup,
-  PkiError,
-  pathExists,
-} from '#pki';
+import { type ClientFilePaths, type Finding, inspectCertificate, type LedgerLookup, PkiError, pathExists } from '#pki';
 import { observeAccess } from '../access/dir-site.js';
 import { readAccess } from '../access/live.js';
 import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
-import { collectInventory } from '../certificates/inventory/inventory.js';
 import { memberTlsEndpoints, parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import { endpointText } from '../certificates/verify/live.js';
 import { verifyDir, withOptionalLedger } from '../certificates/verify/whole.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
@@ -30,14 +22,9 @@ import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import type { Session } from '../workspace/session.js';
 import { accessDriftFindings, authFindings, userCertificateFindings } from './access.js';
-import { withExpiryFindings } from './expiry.js';
 import {
   checkDiskSpace,
-  controlPlaneFindings,
-  driftFindings,
   futureBackupFindings,
-  memberFaultFindings,
-  pendingChangeFindings,
   portFindings,
   staleCaFindings,
   systemdUnitFindings,
@@ -52,22 +39,16 @@ import {
   doctorWarningFinding,
   toDoctorFindings,
 } from './finding.js';
-import { hostUpkeepFindings } from './host-upkeep.js';
 import type { MemberStatusResponse } from './members.js';
 import { hashFindings, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
 import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
-import { rotationFindings } from './rotation.js';
 import { servedFindings } from './served.js';
 
 const timeoutMs = 4_000;
 /** Users and roles are read one by one, and on etcd each read goes through Raft. */
 const accessTimeoutMs = 60_000;
 
-export interface DoctorContext extends Pick<Session, 'dir' | 'now' | 'signal'> {
-  /** ` --dir DIR` where it is needed. */
-  readonly flag: string;
-  readonly note: (text: string) => void;
-}
+type DoctorContext = Pick<Session, 'dir' | 'now' | 'signal'>;
 
 /** A cluster without a plan in DIR. */
 interface Foreign {
@@ -77,38 +58,28 @@ interface Foreign {
   readonly paths: ClientFilePaths;
 }
 
-/** Checks DIR, its certificates, this machine, and the cluster if it runs. @throws WizardError · PkiError if something can't be read */
+/** The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others. */
 export async function examineManagedCluster(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
-  const { dir, flag, now } = around;
+  const { dir, now } = around;
   if (await needsCaImport(plan, dir)) return examineWithoutCa(plan, around);
-  const begun = await pathExists(join(dir, pkiFolder));
-  const drift = await asFarAsReadable(() => driftFindings(plan, dir, flag, now()));
-  if (!begun) return dedupeAndSortFindings([...drift, ...(await rotationFindings(dir, flag))]);
-  const [checked, inventory] = await Promise.all([
-    asFarAsReadable(() => inspectOwn(plan, around)),
-    collectInventory(plan, around),
-  ]);
-  const found = withExpiryFindings(checked, inventory, dir);
+  if (!(await pathExists(join(dir, pkiFolder)))) return [];
+  const found = await asFarAsReadable(() => inspectOwn(plan, around));
   const host = await Promise.all([
     portFindings(plan, dir),
     writablePathFindings(dir),
     checkDiskSpace(dir),
     systemdUnitFindings(plan, dir),
     staleCaFindings(plan, dir),
-    rotationFindings(dir, flag),
-    upkeepFindings(plan, dir, flag, now()),
+    upkeepFindings(dir, now()),
     futureBackupFindings(plan, dir, now()),
     adoptedFindings(plan, dir),
-    controlPlaneFindings(plan, dir, flag),
-    pendingChangeFindings(plan, dir, flag),
   ]);
-  const all = withoutEchoes([...drift, ...found, ...host.flat()], join(dir, pkiFolder, authorityFiles.certificate));
-  return dedupeAndSortFindings(all).map((each) => onDir(each, flag));
+  return [...found, ...host.flat()];
 }
 
 /** An adopted DIR has no files of its own yet. */
 async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
-  const { dir, flag, now } = around;
+  const { dir, now } = around;
   const found = await Promise.all([
     asFarAsReadable(() => servedOf(plan, around, undefined)),
     asFarAsReadable(() =>
@@ -117,32 +88,19 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
       ),
     ),
     writablePathFindings(dir),
-    upkeepFindings(plan, dir, flag, now()),
+    upkeepFindings(dir, now()),
     futureBackupFindings(plan, dir, now()),
   ]);
-  return dedupeAndSortFindings([
-    ...withExpiryFindings(found.flat(), await collectInventory(plan, around), dir),
-    doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint()),
-  ]).map((each) => onDir(each, flag));
-}
-
-/** Appends `--dir` to the suggested command. */
-const onDir = (found: DoctorFinding, flag: string): DoctorFinding =>
-  found.hint !== undefined && /^quorate [^;,:]+$/.test(found.hint) && !found.hint.includes(' --dir ')
-    ? { ...found, hint: `${found.hint}${flag}` }
-    : found;
-
-/** Drops follow-on findings: if the clock is behind, not only the CA but every certificate seems not yet valid. */
-function withoutEchoes(found: readonly DoctorFinding[], ca: string): readonly DoctorFinding[] {
-  const ofClock: readonly string[] = ['not-yet-valid', 'clock-differs', 'store-unreachable'];
-  const cause = found.find(({ code, where }) => code === 'not-yet-valid' && where === ca);
-  return cause === undefined ? found : found.filter((each) => each === cause || !ofClock.includes(each.code));
+  return [...found.flat(), doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint())];
 }
 
 /** Checks certificates in DIR, those that members present, and the cluster if it runs. */
 function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]> {
   const { dir, now } = around;
-  return withOptionalLedger(dir, around.note, async (register) => {
+  const notes: DoctorFinding[] = [];
+  const note = (text: string): void =>
+    void notes.push(doctorInfoFinding('ledger-unread', dir, text.replace(/^note: /, '')));
+  return withOptionalLedger(dir, note, async (register) => {
     const files = verifyDir(plan, register, { dir, now: now() });
     const down = (await isStopped(plan, dir)) || !(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)));
     const served = down ? [] : servedOf(plan, around, register);
@@ -154,9 +112,9 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
         );
         return [...accessDriftFindings(facts), ...ofCertificates];
       });
-    const live = down ? examineStopped(plan, around) : examineOwn(plan, around, ofAccess);
+    const live = down ? [] : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
-    return [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive];
+    return [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive, ...notes];
   });
 }
 
@@ -194,11 +152,6 @@ async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]
   return waiting.map((name) => doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means'));
 }
 
-const examineStopped = async (plan: Plan, { dir, flag }: DoctorContext): Promise<DoctorFinding[]> => [
-  doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', `quorate up${flag}`),
-  ...(await memberFaultFindings(plan, dir)),
-];
-
 /** Reports an error that prevents further checks as a problem. */
 async function asFarAsReadable(look: () => Promise<DoctorFinding[]>): Promise<DoctorFinding[]> {
   try {
@@ -215,14 +168,7 @@ const markFixable = (found: DoctorFinding): DoctorFinding =>
 
 async function examineOwn(plan: Plan, around: DoctorContext, ofAccess: OfAccess): Promise<DoctorFinding[]> {
   const { dir } = around;
-  return withRootClient(plan, dir, async (client) => {
-    const tls = await rootTls(dir);
-    const [live, upkeep] = await Promise.all([
-      examineLive(client, tls, plan, around, ofAccess),
-      hostUpkeepFindings(client, plan, around),
-    ]);
-    return [...live, ...upkeep];
-  });
+  return withRootClient(plan, dir, async (client) => examineLive(client, await rootTls(dir), plan, around, ofAccess));
 }
 
 /** Checks any cluster with etcd's v3 API. */
@@ -307,8 +253,6 @@ async function examineLive(
     });
     return { seen, found: [...found, ...(await Promise.all([members, access])).flat()] };
   });
-  const healthy = seen.flatMap(({ endpoint, status }) => (status.leader === 0n ? [] : [endpoint]));
-  const broken = plan === undefined ? [] : await memberFaultFindings(plan, around.dir, healthy);
   const hashes = await hashFindings(client, seen, around.signal);
   const figures = await mapConcurrent(seen, async (each) => {
     const metrics = await scrapeMetrics(each.endpoint, tls, around.signal);
@@ -316,7 +260,7 @@ async function examineLive(
       ? [withoutMetrics(each.endpoint)]
       : [...diskFindings(each.endpoint, metrics), ...quotaFindings(each, metrics)];
   });
-  return [...found, ...broken, ...hashes, ...figures.flat()].map((each) =>
+  return [...found, ...hashes, ...figures.flat()].map((each) =>
     plan === undefined ? each : withStartHint(each, plan),
   );
 }
@@ -328,7 +272,7 @@ const versionFindings = (plan: Plan, seen: readonly MemberStatusResponse[]): Doc
 
 const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
   found.code === 'no-quorum'
-    ? { ...found, hint: `start the others: ${runtimeFor(plan).texts.start}; if they are lost: quorate recover` }
+    ? { ...found, hint: `start the others: ${runtimeFor(plan).texts.start}; if they are lost: ${command('recover')}` }
     : found;
 
 const withoutMetrics = (endpoint: string): DoctorFinding =>
@@ -349,7 +293,7 @@ async function asFarAsAllowed(
     if (isAuthError(cause))
       return [doctorWarningFinding('not-let-in', 'the cluster', cause.message, storeErrorHint(cause))];
     const what = late.aborted ? `no response within ${limitMs / 1000} s` : cause.message;
-    const hint = storeErrorHint(cause) ?? 'quorate status';
+    const hint = storeErrorHint(cause) ?? command('status');
     return [doctorErrorFinding('store-unreachable', 'the cluster', what, hint)];
   }
 }

@@ -15,7 +15,9 @@ function expiryFinding(entry: InventoryEntry, where: string): DoctorFinding {
   const create = code === 'expired' ? doctorErrorFinding : doctorWarningFinding;
   // The cluster does not depend on single certificates.
   const isAdvisory = entry.advisory === true || entry.kind === 'single';
-  return (isAdvisory ? doctorAdvisoryFinding : create)(code, where, describeEntry(entry), entry.next);
+  const found = (isAdvisory ? doctorAdvisoryFinding : create)(code, where, describeEntry(entry), entry.next);
+  const isRenewable = entry.renewedBy === 'upkeep' && (entry.kind === 'file' || entry.kind === 'kubeadm');
+  return isRenewable ? { ...found, command: ['cert', 'renew'] } : found;
 }
 
 /** Adds what the inventory knows beyond the checks of files and endpoints, and gives those its hints. Pure. */

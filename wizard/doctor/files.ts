@@ -1,78 +1,22 @@
-// Compares DIR with its plan, and checks this machine.
+// Checks DIR and this machine.
 
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { type ApplyStep, computePendingChanges } from '../apply/apply.js';
-import { filesBeforeDirMove } from '../artifacts/own-paths.js';
 import { engineFor } from '../engine/engines.js';
+import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
-import { clientUrl, serviceName } from '../plan/plan.js';
+import { serviceName } from '../plan/plan.js';
 import { unitFolder } from '../runtime/host-layout.js';
 import { probeMemberPorts, probePort } from '../runtime/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { futureBackupHint, futureDatedBackups } from '../store/backup-files.js';
-import { outdatedControlPlaneHosts } from '../workspace/control-plane.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
 import { readMemberPid } from '../workspace/pid-files.js';
 import { startTimeOf } from '../workspace/process-identity.js';
-import { overdueTasks, readUpkeepResults } from '../workspace/upkeep-record.js';
+import { readUpkeepResults } from '../workspace/upkeep-record.js';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
-
-/** Certificates and keys are checked by `cert verify`, in more detail. */
-const checkedElsewhere: readonly ApplyStep['artifact']['kind'][] = ['authority', 'key-pair', 'certificate'];
-
-export async function driftFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {
-  const { steps } = await computePendingChanges(plan, dir, now);
-  const before = await filesBeforeDirMove(plan, dir);
-  const isMoved = ({ artifact, action }: ApplyStep): boolean =>
-    action !== 'restrict' && before?.paths.has(artifact.path) === true;
-  const drift = steps
-    .filter(
-      ({ artifact, action }) =>
-        !checkedElsewhere.includes(artifact.kind) || (artifact.kind === 'authority' && action === 'restrict'),
-    )
-    .filter((step) => !isMoved(step))
-    .map(({ action, artifact, because }) => {
-      const where = join(dir, artifact.path);
-      const code = action === 'restrict' ? 'mode-differs' : 'file-differs';
-      const what = because === '' ? 'missing' : because;
-      const found = doctorWarningFinding(code, where, what, `quorate apply${flag}`);
-      return action === 'remove' ? found : { ...found, fixedByApply: true as const };
-    });
-  if (before === undefined || !steps.some(isMoved)) return drift;
-  const what = `moved from ${before.dir}, and its files still refer to that folder`;
-  const command = runtimeFor(plan).texts.afterMove;
-  const moved = doctorWarningFinding('folder-moved', dir, what, command ?? `quorate apply${flag}`);
-  return [command === undefined ? { ...moved, fixedByApply: true } : moved, ...drift];
-}
-
-/** Finds hosts that lack changes. Until a host has the revocation list, its member accepts revoked certificates. */
-export async function pendingChangeFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
-  return (await runtimeFor(plan).driver.pendingChanges(dir)).map(({ member, scope }) =>
-    scope === 'certificates'
-      ? doctorErrorFinding(
-          'host-outdated',
-          member,
-          'its host lacks certificates or the revocation list',
-          `quorate deploy --certificates${flag}`,
-        )
-      : doctorWarningFinding('host-outdated', member, 'its host lacks changed settings', `quorate deploy${flag}`),
-  );
-}
-
-/** Finds API servers that lack the files in DIR/kubeadm. */
-export async function controlPlaneFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
-  return (await outdatedControlPlaneHosts(plan, dir)).map((host) =>
-    doctorWarningFinding(
-      'control-plane-outdated',
-      host,
-      'it lacks the current files of the API server',
-      `quorate kubeadm --yes${flag}`,
-    ),
-  );
-}
 
 /** Checks that the ports of stopped members are free. */
 export async function portFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
@@ -83,21 +27,6 @@ export async function portFindings(plan: Plan, dir: string): Promise<DoctorFindi
     return finding === undefined ? [] : [doctorErrorFinding('port-taken', member.name, finding.what, finding.hint)];
   });
   return (await Promise.all(looked)).flat();
-}
-
-/**
- * Finds members that are down or don't take part, if their data or logs tell the reason.
- * @param healthy endpoints of members that know a leader
- */
-export async function memberFaultFindings(
-  plan: Plan,
-  dir: string,
-  healthy: readonly string[] = [],
-): Promise<DoctorFinding[]> {
-  const silent = plan.members.filter((member) => !healthy.includes(clientUrl(member)));
-  return (await runtimeFor(plan).driver.diagnose(dir, silent)).map(({ name, why, next }) =>
-    doctorErrorFinding('member-broken', name, why, next),
-  );
 }
 
 /**
@@ -156,7 +85,7 @@ export async function staleCaFindings(plan: Plan, dir: string): Promise<DoctorFi
     const path = runtimeFor(plan).layout.settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
     const changed = (await stat(path).catch(() => undefined))?.mtime;
     if (started === undefined || changed === undefined || changed <= started) return [];
-    const hint = 'quorate up restarts one member at a time';
+    const hint = `${command('up')} restarts one member at a time`;
     return [doctorWarningFinding('authority-unread', member.name, `started before ${path} changed`, hint)];
   });
   return (await Promise.all(looked)).flat();
@@ -170,20 +99,10 @@ export const futureBackupFindings = async (plan: Plan, dir: string, now: Date): 
 /** A cluster younger than this may be a trial, which needs no upkeep. */
 const trialMs = 7 * dayMs;
 
-/** Checks that `quorate upkeep` runs and succeeds. */
-export async function upkeepFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {
-  if (Object.keys(await readUpkeepResults(dir)).length > 0)
-    return (await overdueTasks(plan, dir, now)).map((late) =>
-      doctorWarningFinding(
-        'upkeep-late',
-        'upkeep',
-        late,
-        `quorate upkeep${flag}; quorate upkeep --install${flag} repeats it`,
-      ),
-    );
+/** Checks that `quorate upkeep` has ever run. */
+export async function upkeepFindings(dir: string, now: Date): Promise<DoctorFinding[]> {
+  if (Object.keys(await readUpkeepResults(dir)).length > 0) return [];
   const made = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate)).catch(() => undefined);
   if (made === undefined || now.getTime() - made.notBefore.getTime() < trialMs) return [];
-  return [
-    doctorInfoFinding('upkeep-absent', 'upkeep', 'quorate upkeep has never run', `quorate upkeep --install${flag}`),
-  ];
+  return [doctorInfoFinding('upkeep-absent', 'upkeep', 'quorate upkeep has never run', command('upkeep --install'))];
 }

@@ -1,6 +1,7 @@
 import { findingImpacts } from '#pki';
 import type { VerificationResult } from '../certificates/verify/verify.js';
 import type { Finding } from '../errors/finding.js';
+import { type Hint, type NextStep, renderHint } from '../errors/hints.js';
 
 /** A problem or a note. */
 export interface DoctorFinding extends Finding {
@@ -8,10 +9,21 @@ export interface DoctorFinding extends Finding {
   readonly severity: 'error' | 'warning' | 'info';
   /** A path, HOST:PORT, or the name of what it is about. */
   readonly where: string;
+  /** The arguments of the `quorate` command that addresses it. Code decides from this, never from `hint`. */
+  readonly command?: readonly string[] | undefined;
   /** Whether `quorate apply` fixes it without removing anything. */
   readonly fixedByApply?: true;
   /** Set for a warning that does not affect the exit code. */
   readonly advisory?: true;
+}
+
+/** The next step for an edit of the plan that is not in effect. */
+export const applyLive: readonly NextStep[] = [{ command: ['apply', '--live'] }];
+
+/** Only the first step can be offered as a command: later ones depend on it, or are alternatives. */
+function hintFields(hint: Hint): Pick<DoctorFinding, 'hint' | 'command'> {
+  const command = typeof hint === 'string' ? undefined : hint[0]?.command;
+  return { hint: renderHint(hint), ...(command && { command }) };
 }
 
 const of =
@@ -21,7 +33,7 @@ const of =
     severity,
     where,
     what,
-    ...(hint !== undefined && { hint }),
+    ...(hint !== undefined && hintFields(hint)),
   });
 
 export const doctorErrorFinding = of('error');
@@ -35,7 +47,7 @@ export const doctorAdvisoryFinding: typeof doctorWarningFinding = (...args) => (
 
 export const explainFinding = ({ code }: DoctorFinding): string => doctorExplanations[code];
 
-export const findingJson = ({ hint, ...found }: DoctorFinding): object => ({
+export const findingJson = ({ hint, command, ...found }: DoctorFinding): object => ({
   ...found,
   next: hint,
   why: explainFinding(found),
@@ -57,11 +69,36 @@ export const toDoctorFindings = (verified: readonly VerificationResult[]): Docto
 
 const ranks = { error: 0, warning: 1, info: 2 } as const;
 
+/** Equal for duplicates. */
+export const findingKey = ({ code, where, what }: DoctorFinding): string => `${code} ${where} ${what}`;
+
 /** Removes duplicates and sorts errors first. */
 export function dedupeAndSortFindings(findings: readonly DoctorFinding[]): DoctorFinding[] {
-  const once = new Map(findings.map((each) => [`${each.code} ${each.where} ${each.what}`, each]));
+  const once = new Map(findings.map((each) => [findingKey(each), each]));
   return [...once.values()].sort((a, b) => ranks[a.severity] - ranks[b.severity]);
 }
+
+export type FindingGroup = readonly [DoctorFinding, ...DoctorFinding[]];
+
+/** Groups findings with the same key, in the order of their first occurrence. */
+export function groupFindings(
+  findings: readonly DoctorFinding[],
+  keyOf: (finding: DoctorFinding) => string | undefined,
+): readonly FindingGroup[] {
+  const groups = new Map<string | undefined, [DoctorFinding, ...DoctorFinding[]]>();
+  for (const each of findings) {
+    const group = groups.get(keyOf(each));
+    if (group === undefined) groups.set(keyOf(each), [each]);
+    else group.push(each);
+  }
+  return [...groups.values()];
+}
+
+/** Groups findings with the same reason and the same fix, which are shown once: one cause often has many effects. */
+export const groupByCause = (findings: readonly DoctorFinding[]): readonly FindingGroup[] =>
+  groupFindings(findings, ({ severity, code, hint }) => `${severity} ${code} ${hint}`);
+
+export const severityLabels = { error: 'error', warning: 'warning', info: 'note' } as const;
 
 /** Why each problem matters. Those of certificates are in #pki. */
 const ownReasons = {
@@ -71,6 +108,13 @@ const ownReasons = {
   'no-leader': 'without a leader, writes and linearizable reads fail',
   'member-broken': 'until it is fixed, the cluster tolerates one failure less',
   'host-outdated': 'the host keeps using its old files, so the change has no effect there',
+  'members-diverged': 'the data and permissions that a client gets depend on the member that it connects to',
+  'not-deployed': 'changes to the plan and renewed certificates do not reach the hosts automatically',
+  'recovery-unfinished': 'the cluster may lack members, or clients may read old data',
+  'dir-outdated': "this copy lacks another administrator's changes, so commands that change the cluster are refused",
+  'users-unplanned': 'their certificates work until they are revoked',
+  'watches-open': 'etcd checks permissions only when a watch starts',
+  'ledger-unread': 'certificates were not compared with the record of those that were issued',
   'version-flawed': 'users can read more than their roles allow',
   'no-quorum': 'every write needs a majority of the voters',
   'member-unstarted': 'it counts for the quorum but has no vote yet, so the cluster tolerates one failure less',
@@ -163,22 +207,22 @@ export const doctorExplanations = { ...findingImpacts, ...ownReasons };
 export type DoctorCode = keyof typeof doctorExplanations;
 
 /** The advice for each finding code, where it does not depend on the case. */
-const advice: Readonly<Partial<Record<DoctorCode, string>>> = {
-  'member-adopted': 'quorate deploy',
+const advice: Readonly<Partial<Record<DoctorCode, Hint>>> = {
+  'member-adopted': [{ command: ['deploy'] }],
   'certificates-unseen': 'add --cacert with the CA certificate of the cluster',
   'without-tls': 'create certificates with quorate init or quorate cert issue, then use https://',
   unreachable: 'check that the member is running and that no firewall blocks the port',
-  'no-leader': 'start the members that are down; quorate status shows them',
+  'no-leader': [{ text: 'start the members that are down' }, { text: 'to list them', command: ['status'] }],
   'apply-lags': 'check the load of its disk and CPU',
   'slow-answers': 'check the load of its host, and the network to it',
   'version-strange': 'check which server responds: curl https://HOST:PORT/version',
   'versions-differ': 'upgrade all members to the latest of these',
-  'no-quorum': 'start the others: quorate up',
+  'no-quorum': 'start the others',
   'even-voters': 'add or remove one',
   'plain-url': 'use https:// in --advertise-client-urls and --initial-advertise-peer-urls',
   'dead-address': 'set --advertise-client-urls to an address that others can reach and that its certificate contains',
-  'hashes-differ': 'quorate recover',
-  'access-differs': 'quorate access apply',
+  'hashes-differ': [{ command: ['recover'] }],
+  'access-differs': applyLive,
   'disk-low': 'free some disk space',
   'metrics-guarded': 'use http://127.0.0.1:2381',
   'peers-bare': 'set --peer-cert-file, --peer-key-file, --peer-trusted-ca-file, --peer-client-cert-auth',

@@ -1,4 +1,5 @@
 import { ClusterError, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
+import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
@@ -69,8 +70,8 @@ export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFin
 
 const alarmFix = (text: string): string =>
   /corrupt/i.test(text)
-    ? 'quorate recover replaces the member that differs; without a plan, find it with etcdctl endpoint hashkv --cluster'
-    : 'quorate recover; without a plan: quorate compact, quorate defrag, then etcdctl alarm disarm';
+    ? `${command('recover')} replaces the member that differs; without a plan, find it with etcdctl endpoint hashkv --cluster`
+    : `${command('recover')}; without a plan: quorate compact, quorate defrag, then etcdctl alarm disarm`;
 
 /** The form of etcd's version numbers. */
 const versionPattern = /^\d{1,3}\.\d{1,3}\.\d{1,3}(-[\w.]{1,32})?$/;
@@ -137,7 +138,7 @@ export function membershipFindings(
   if (plan !== undefined) found.push(...planFindings(members, plan));
   const lacksLeader = seen.length > 0 && seen.every(({ status }) => status.leader === 0n);
   if (!lacksVoters && !lacksLeader) return found;
-  const otherwise = plan === undefined ? '' : ', or run quorate recover';
+  const otherwise = plan === undefined ? '' : `, or run ${command('recover')}`;
   const hint = `membership changes need a quorum: start the missing members${otherwise}`;
   return found.map((each) => (fixedByMembershipChange.includes(each.code) ? { ...each, hint } : each));
 }
@@ -169,12 +170,7 @@ function planFindings(members: readonly MemberInfo[], plan: Plan): DoctorFinding
   const unplanned = live.filter((name) => name !== '' && !planned.includes(name));
   return [
     ...missing.map((name) =>
-      doctorWarningFinding(
-        'members-differ',
-        name,
-        'in the plan, but not in the cluster',
-        'add it with quorate member add, or remove it from the plan',
-      ),
+      doctorWarningFinding('members-differ', name, 'in the plan, but not in the cluster', command('apply --live')),
     ),
     ...unplanned.map((name) =>
       doctorWarningFinding(

@@ -1,17 +1,20 @@
-import { readRotationStage, rotationReplacesKeys } from '../workspace/rotation-stage.js';
+import type { NextStep } from '../errors/hints.js';
+import type { RotationStage } from '../workspace/rotation-stage.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
 
+const resume = ['cert', 'rotate-ca'];
+const finish = [...resume, '--finish'];
+
+const nextSteps: Readonly<Record<RotationStage, NextStep>> = {
+  none: { command: resume },
+  'both-trusted': { command: resume },
+  'leaves-replaced': { text: 'distribute the new client kits, then run', command: finish },
+  'old-dropped': { command: finish },
+};
+
 /** Advisory, because the pause before `--finish` may be intended. */
-export async function rotationFindings(dir: string, flag: string): Promise<DoctorFinding[]> {
-  const [stage, hasLeaked] = [await readRotationStage(dir), await rotationReplacesKeys(dir)];
+export function rotationFindings(stage: RotationStage, hasLeaked: boolean): DoctorFinding[] {
   if (stage === 'none' && !hasLeaked) return [];
-  const [resume, finish] = [`quorate cert rotate-ca${flag}`, `quorate cert rotate-ca --finish${flag}`];
-  const hints = {
-    none: resume,
-    'both-trusted': resume,
-    'leaves-replaced': `distribute the new client kits, then run ${finish}`,
-    'old-dropped': finish,
-  };
   const what = `its rotation is not finished${hasLeaked ? ', so the leaked keys may still work' : ''}`;
-  return [doctorAdvisoryFinding('rotation-unfinished', 'the CA', what, hints[stage])];
+  return [doctorAdvisoryFinding('rotation-unfinished', 'the CA', what, [nextSteps[stage]])];
 }

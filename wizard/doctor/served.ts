@@ -20,7 +20,7 @@ export function servedFindings(
     const port = result.where === clientAddress(member) ? 'client' : 'peer';
     // A firewall may open the peer port to members only.
     const isDown = failures.some(({ path }) => path === clientAddress(member));
-    const hint = isDown && isManaged ? 'quorate recover --dry-run' : undefined;
+    const hint = isDown && isManaged ? [{ command: ['recover', '--dry-run'] }] : undefined;
     return doctorErrorFinding('unreachable', result.where, `${port} port of ${member.name}: ${failure.message}`, hint);
   });
 }

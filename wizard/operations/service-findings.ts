@@ -62,23 +62,18 @@ function unlessUnreadable(error: unknown): undefined {
   throw error;
 }
 
-export function serviceFindings(
-  plan: Plan,
-  { renewal, portal }: ServiceStatus,
-  flag: string,
-): readonly DoctorFinding[] {
+export function serviceFindings(plan: Plan, { renewal, portal }: ServiceStatus): readonly DoctorFinding[] {
   const findings: DoctorFinding[] = [];
   if (renewal?.scheduled === false) {
     const what = `${renewal.problem}; the first expires on ${renewal.firstExpiry ?? 'an unknown day'}`;
-    const first = renewal.remedy === undefined ? '' : `${renewal.remedy}; then: `;
-    findings.push(
-      doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, `${first}quorate upkeep --install${flag}`),
-    );
+    const install = { command: ['upkeep', '--install'] };
+    const step = renewal.remedy === undefined ? install : { ...install, text: `${renewal.remedy}; then` };
+    findings.push(doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, [step]));
   }
   if (plan.portal !== undefined && portal?.running === false) {
     const what = `it does not respond at ${portalUrl(plan.portal)}`;
-    const remedy = portal.remedy ?? `quorate ${startPortalWords(plan.portal).join(' ')}`;
-    findings.push(doctorAdvisoryFinding('portal-down', 'the portal', what, remedy + flag));
+    const remedy = portal.remedy ?? [{ command: startPortalWords(plan.portal) }];
+    findings.push(doctorAdvisoryFinding('portal-down', 'the portal', what, remedy));
   }
   return findings;
 }

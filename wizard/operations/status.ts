@@ -9,7 +9,6 @@ import {
   parseValidity,
   toEntry,
 } from '../certificates/inventory/entry.js';
-import { collectInventory } from '../certificates/inventory/inventory.js';
 import { endpointOfUrl, fetchServed } from '../certificates/inventory/served.js';
 import { unobserved } from '../certificates/inventory/unobserved.js';
 import { mapConcurrent } from '../execution/concurrent.js';
@@ -23,9 +22,12 @@ import { responseTimeoutMs } from '../store/health.js';
 import { alarmKinds } from '../store/maintenance.js';
 import { lastBackupTime, readUpkeepReports } from '../store/upkeep-reports.js';
 import { quorateVersions } from '../store/versions.js';
+import { isAdopted } from '../workspace/adoption.js';
 import { issuedFolder, kitsFolder } from '../workspace/layout.js';
 import { readMemberPid } from '../workspace/pid-files.js';
 import { trustBundlePath } from '../workspace/rotation-stage.js';
+import type { Workspace } from '../workspace/workspace.js';
+import { compareMemberViews } from './health/agreement.js';
 import { compareMemberLists } from './members/unplanned.js';
 import { certificatePaths, type HostInstallation } from './on-host/installation.js';
 
@@ -42,6 +44,9 @@ export interface MemberReport {
   /** The command that fixes it, if known. */
   readonly next?: string;
   readonly id?: string;
+  readonly clusterId?: string;
+  /** Absent if unknown. */
+  readonly authEnabled?: boolean;
   /** Absent if it has no leader. */
   readonly leaderId?: string;
   readonly version?: string;
@@ -92,7 +97,12 @@ export interface StatusReport {
   /** The members of the plan that the cluster lacks; absent if there are none. */
   readonly absentMembers?: readonly string[];
   /** With `upkeep.onHosts`. */
-  readonly hostUpkeep?: { readonly lastBackup?: string; readonly errors: readonly string[] };
+  readonly hostUpkeep?: {
+    readonly lastBackup?: string;
+    readonly failures: readonly { readonly member: string; readonly error: string }[];
+    /** The failures as text. */
+    readonly errors: readonly string[];
+  };
 }
 
 function stateOf(status: MemberStatus): MemberReport['state'] {
@@ -118,6 +128,7 @@ async function reportMember(
       pid,
       state: stateOf(status),
       ...figures,
+      clusterId: formatHexId(header.clusterId),
       ...(status.leader !== 0n && { leaderId: formatHexId(status.leader) }),
       ...(alarms.length > 0 && { alarms }),
     };
@@ -223,7 +234,10 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
 
 const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
 
-const areHealthy = (members: readonly MemberReport[]): boolean =>
+export const isServing = ({ state }: MemberReport): boolean => state === 'leader' || state === 'follower';
+
+/** Whether all members respond, have a leader and agree with each other, without an alarm. */
+export const areOperational = (members: readonly MemberReport[]): boolean =>
   members.every((member) => isWell(member) && member.alarms === undefined && member.isDiverged !== true);
 
 /** Whether members have different leaders. Asks them again, since the responses may straddle an election. */
@@ -234,8 +248,14 @@ async function isSplit(client: EtcdClient, members: readonly MemberReport[]): Pr
   return again.every(({ leaderId }, index) => leaderId === led[index]?.leaderId);
 }
 
-/** Marks members that have different leaders, or different revisions after applying the same entries. */
+/** Marks members that have different cluster IDs or leaders, or different revisions after applying the same entries. */
 async function withDivergence(client: EtcdClient, members: readonly MemberReport[]): Promise<readonly MemberReport[]> {
+  if (new Set(members.flatMap(({ clusterId }) => clusterId ?? [])).size > 1)
+    return members.map((member) => {
+      if (member.clusterId === undefined) return member;
+      const reason = `its cluster ID is ${member.clusterId}, but other members have another: they form separate clusters`;
+      return { ...member, isDiverged: true, reason };
+    });
   if (await isSplit(client, members))
     return members.map((member) => {
       if (member.leaderId === undefined) return member;
@@ -258,15 +278,38 @@ async function withDivergence(client: EtcdClient, members: readonly MemberReport
   return members.map((member) => (diverged.includes(member) ? { ...member, isDiverged: true, reason } : member));
 }
 
-/** Asks every member, and collects the certificates in use. Healthy: a leader, every member reachable, and no alarm. */
+/** Adds each member's auth state, and marks members that disagree about it or about the member list. */
+async function withViews(workspace: Workspace, members: readonly MemberReport[]): Promise<readonly MemberReport[]> {
+  const views = await compareMemberViews(
+    workspace,
+    members.filter(isServing).map(({ name }) => name),
+  );
+  return members.map((member) => {
+    const { authEnabled, disagreement } = views.get(member.name) ?? {};
+    return {
+      ...member,
+      ...(authEnabled !== undefined && { authEnabled }),
+      ...(disagreement !== undefined && { isDiverged: true, reason: member.reason ?? disagreement }),
+    };
+  });
+}
+
+/** Auth is always planned, except in an adopted cluster: there the administrator decides when to enable it. */
+const hasPlannedAuth = async (members: readonly MemberReport[], dir: string): Promise<boolean> =>
+  members.every(({ authEnabled }) => authEnabled !== false) || isAdopted(dir);
+
+/**
+ * Queries every member. Healthy: all have a leader, one cluster ID, one member list and the planned auth state, and
+ * there is no alarm.
+ * @param inventory collected meanwhile, so that an unreachable host costs only one timeout
+ */
 export async function collectClusterStatus(
-  plan: Plan,
-  dir: string,
-  now: Date,
-  signal: AbortSignal,
+  workspace: Workspace,
+  inventory: Promise<readonly InventoryEntry[]>,
 ): Promise<StatusReport> {
+  const { plan, dir, now, signal } = workspace;
   return withRootClient(plan, dir, async (client) => {
-    const [answered, versions, inventory, { unplanned, absent }] = await Promise.all([
+    const [answered, versions, { unplanned, absent }] = await Promise.all([
       Promise.all(
         plan.members.map(async (member) =>
           reportMember(client, {
@@ -277,7 +320,6 @@ export async function collectClusterStatus(
         ),
       ),
       quorateVersions(plan, dir, signal),
-      collectInventory(plan, { dir, signal, now: () => now }),
       compareMemberLists(client, plan, signal),
     ]);
     const late = plan.members.filter(
@@ -289,7 +331,9 @@ export async function collectClusterStatus(
     // Otherwise a member that was slow once would be shown with the version of its API.
     const lateVersions = await quorateVersions({ ...plan, members: late }, dir, signal);
     const releases = await runtimeFor(plan).driver.releases?.(dir);
-    const members = (await withFaults(plan, dir, await withDivergence(client, answered))).map((member) => {
+    const entries = await inventory;
+    const compared = await withViews(workspace, await withDivergence(client, answered));
+    const members = (await withFaults(plan, dir, compared)).map((member) => {
       const release = releases?.get(member.name);
       const quorateVersion = versions.get(member.name) ?? lateVersions.get(member.name);
       return {
@@ -298,9 +342,9 @@ export async function collectClusterStatus(
         ...(release !== undefined && { release }),
       };
     });
-    const healthy = areHealthy(members);
+    const healthy = areOperational(members) && (await hasPlannedAuth(members, dir));
     const hostUpkeep = hasHostUpkeep(plan) ? await hostUpkeepIn(client, plan.cluster.name, members, signal) : undefined;
-    const certificates = await reportInventory(inventory, dir, now);
+    const certificates = await reportInventory(entries, dir, now());
     return {
       cluster: plan.cluster.name,
       engine: plan.cluster.engine,
@@ -340,7 +384,7 @@ export async function collectEndpointStatus(
   return {
     cluster: installation?.cluster ?? 'the cluster',
     engine: installation?.engine ?? 'etcd',
-    healthy: areHealthy(members),
+    healthy: areOperational(members),
     members,
     certificates,
     ...(hostUpkeep && { hostUpkeep }),
@@ -358,9 +402,11 @@ async function hostUpkeepIn(
   if (reports === undefined) return undefined;
   const time = lastBackupTime(reports);
   const current = reports.filter(({ member }) => members.some(({ name }) => name === member));
+  const failures = current.flatMap(({ member, errors }) => errors.map((error) => ({ member, error })));
   return {
     ...(time !== undefined && { lastBackup: new Date(time).toISOString() }),
-    errors: current.flatMap(({ member, errors }) => errors.map((error) => `${member}: ${error}`)),
+    failures,
+    errors: failures.map(({ member, error }) => `${member}: ${error}`),
   };
 }
 

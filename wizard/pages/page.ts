@@ -44,6 +44,8 @@ td.all { background: #2e9e5b33; } td.part { background: #d9a40033; } td.none { o
 .quiet { opacity: .75; }
 .badge { display: inline-block; border-radius: .3rem; padding: 0 .45rem; color: #fff; background: #6b7280; }
 .badge.good { background: var(--good); } .badge.bad { background: var(--bad); }
+.badge.soon { background: var(--soon); color: #000; }
+.problems { list-style: none; padding: 0; overflow-wrap: anywhere; } .problems li { margin-bottom: .8rem; }
 .cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(21rem, 100%), 1fr)); gap: .8rem; }
 .card { border: 1px solid #8886; border-radius: .5rem; padding: .6rem .9rem; }
 .card h3 { margin: 0 0 .4rem; font-size: 1rem; display: flex; justify-content: space-between; gap: .5rem; overflow-wrap: anywhere; }

@@ -1,6 +1,13 @@
 import { dayMs } from '#pki';
 import type { AccessMatrix, MatrixRow, RangeCoverage } from '../access/matrix.js';
 import { formatKeyInterval } from '../access/words.js';
+import {
+  type DoctorFinding,
+  explainFinding,
+  type FindingGroup,
+  groupByCause,
+  severityLabels,
+} from '../doctor/finding.js';
 import { enginesByName } from '../engine/engines.js';
 import {
   type CertificateReport,
@@ -41,14 +48,37 @@ function memberCard(member: MemberReport): Markup {
 `;
 }
 
-/** One HTML file with members, certificates by expiry, and users with their permissions. */
-export function statusPage(report: StatusReport, { matrix, source }: StatusAccess, now: Date): string {
+const severityBadges = { error: 'bad', warning: 'soon', info: '' } as const;
+
+function problemItem(alike: FindingGroup): Markup {
+  const [first] = alike;
+  const badge = html`<span class="badge ${severityBadges[first.severity]}">${severityLabels[first.severity]}</span>`;
+  const lines = alike.map(({ where, what }) => html`<div>${badge} ${where}: ${what}</div>`);
+  const next = first.hint === undefined ? '' : html`<dt>next</dt><dd><code>${first.hint}</code></dd>`;
+  return html`<li>${lines}<dl><dt>why</dt><dd>${explainFinding(first)}</dd>${next}</dl></li>
+`;
+}
+
+const problemList = (findings: readonly DoctorFinding[]): Markup =>
+  findings.length === 0
+    ? html`<p class="quiet">None found.</p>`
+    : html`<ul class="problems">${groupByCause(findings).map(problemItem)}</ul>`;
+
+/** One HTML file with problems, members, certificates by expiry, and users with their permissions. */
+export function statusPage(
+  report: StatusReport,
+  findings: readonly DoctorFinding[],
+  { matrix, source }: StatusAccess,
+  now: Date,
+): string {
   const { cluster, engine, healthy, members, certificates } = report;
   const word = healthy ? 'healthy' : 'not healthy';
   return renderPage(
     `${cluster}: ${word}`,
     html`<h1>${cluster} <span class="badge ${healthy ? 'good' : 'bad'}">${word}</span></h1>
 <p class="quiet">${enginesByName[engine].title}, as of ${now.toISOString()}</p>
+<h2>Problems</h2>
+${problemList(findings)}
 <h2>Members</h2>
 <div class="cards">
 ${members.map(memberCard)}</div>

@@ -22,7 +22,7 @@ async function look(cluster: TestCluster): Promise<string[]> {
 test('doctor reports a port in use and permissive file modes', async (t) => {
   const cluster = await appliedCluster(t);
   t.deepEqual(await look(cluster), ['store-unreachable the cluster']);
-  const server = createServer().listen(cluster.members[0]?.clientPort, '127.0.0.1');
+  const server = createServer((socket) => socket.destroy()).listen(cluster.members[0]?.clientPort, '127.0.0.1');
   t.teardown(() => server.close());
   chmodSync(cluster.at('pki'), 0o755);
   chmodSync(cluster.dir, 0o777);

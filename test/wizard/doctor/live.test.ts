@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import { examineManagedCluster, examineUnmanagedCluster } from '../../../wizard/doctor/examine.js';
+import { examineUnmanagedCluster } from '../../../wizard/doctor/examine.js';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
@@ -16,9 +15,7 @@ const run = promisify(execFile);
 
 const surroundings = (dir: string) => ({
   dir,
-  flag: '',
   now: () => new Date(),
-  note: () => {},
   signal: new AbortController().signal,
 });
 
@@ -26,8 +23,8 @@ const surroundings = (dir: string) => ({
 const isOfCluster = ({ code }: DoctorFinding): boolean => code !== 'slow-answers' && code !== 'version-flawed';
 
 async function look(cluster: TestCluster): Promise<readonly DoctorFinding[]> {
-  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'a plan');
-  return (await examineManagedCluster(plan, surroundings(cluster.dir))).filter(isOfCluster);
+  const { found }: { found: DoctorFinding[] } = JSON.parse((await cluster.run(['doctor', '--json'])).stdout);
+  return found.filter(isOfCluster);
 }
 
 const short = (found: readonly DoctorFinding[]): string[] => found.map(({ code, where }) => `${code} ${where}`);
@@ -70,9 +67,9 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   appendFileSync(cluster.at('members/m1/etc/quorate/member.env'), '# by hand\n');
   t.deepEqual(short(await look(cluster)), [
     `file-differs ${cluster.at('members/m1/etc/quorate/member.env')}`,
-    `key-exposed ${cluster.at('users/app/app.key')}`,
     'access-differs role writer',
     'access-differs user app',
+    `key-exposed ${cluster.at('users/app/app.key')}`,
     'user-without-certificate user ghost',
     'certificate-without-user certificate app',
   ]);

@@ -56,7 +56,7 @@ const matrix = buildAccessMatrix({
   ]),
 });
 
-const text = statusPage(report, { matrix, source: 'as the cluster has them' }, now);
+const text = statusPage(report, [], { matrix, source: 'as the cluster has them' }, now);
 
 test('the page escapes names, and loads no external resources', (t) => {
   t.notRegex(text, /<(script|img|link|iframe|object|base)/i);

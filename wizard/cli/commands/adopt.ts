@@ -65,7 +65,7 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
     await recordClients(dir, clients);
     const hasKit = await keepCredentials(dir, store);
     const unsafe = dedupeAndSortFindings([
-      ...(await examineUnmanagedCluster(store, { ...context, note: terminal.say })),
+      ...(await examineUnmanagedCluster(store, context)),
       ...(await openPeerPortFindings(running.members, signal)),
     ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
     if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });

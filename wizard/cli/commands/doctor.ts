@@ -1,14 +1,17 @@
 import { ClusterError } from '#cluster';
-import { type DoctorContext, examineManagedCluster, examineUnmanagedCluster } from '../../doctor/examine.js';
-import { type DoctorFinding, dedupeAndSortFindings, explainFinding, findingJson } from '../../doctor/finding.js';
+import { examineUnmanagedCluster } from '../../doctor/examine.js';
+import { type DoctorFinding, explainFinding, findingJson, groupByCause, severityLabels } from '../../doctor/finding.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
 import { installedEtcdVersion } from '../../engine/etcd.js';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { applyPlanFiles } from '../../operations/apply/files.js';
-import { observeServices, serviceFindings } from '../../operations/service-findings.js';
+import { observeHealth } from '../../operations/health/observe.js';
+import { findProblems } from '../../operations/health/problems.js';
 import { pluralize } from '../../text/shown.js';
+import { openWorkspace } from '../../workspace/workspace.js';
 import type { Terminal } from '../terminal.js';
 import type { ConnectionOptions, Context } from './command.js';
 import type { Options } from './options.js';
@@ -42,13 +45,10 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
 }
 
 async function examine(context: Context, given: Options<'doctor'>): Promise<readonly DoctorFinding[]> {
-  const { terminal } = context;
-  const around: DoctorContext = { ...context, note: terminal.say };
   if ((await resolveConnectionOptions(context, given)).endpoints !== undefined)
-    return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, around));
-  const plan = await readPlan(context);
-  const [found, services] = await Promise.all([examineManagedCluster(plan, around), observeServices(plan, context)]);
-  return dedupeAndSortFindings([...found, ...serviceFindings(plan, services, context.flag)]);
+    return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, context));
+  const workspace = openWorkspace(context, await readPlan(context));
+  return findProblems(await observeHealth(workspace, 'full'), context.now());
 }
 
 /** Opens the cluster that the options name, with the endpoints of all its members. */
@@ -126,28 +126,15 @@ async function doctorOfFiles(
 }
 
 const colors = { error: 'red', warning: 'yellow', info: 'cyan' } as const;
-const labels = { error: 'error', warning: 'warning', info: 'note' } as const;
-
-/** Groups findings with the same reason and the same fix, which are shown once: one cause often has many effects. */
-function byReason(found: readonly DoctorFinding[]): readonly (readonly [DoctorFinding, ...DoctorFinding[]])[] {
-  const groups = new Map<string, [DoctorFinding, ...DoctorFinding[]]>();
-  for (const each of found) {
-    const key = JSON.stringify([each.severity, each.code, each.hint]);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [each]);
-    else group.push(each);
-  }
-  return [...groups.values()];
-}
 
 export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFinding[]): void {
-  for (const alike of byReason(found)) {
+  for (const alike of groupByCause(found)) {
     for (const { severity, where, what } of alike)
-      terminal.finding(`${terminal.paint(colors[severity], labels[severity])} ${where}: ${what}`);
+      terminal.finding(`${terminal.paint(colors[severity], severityLabels[severity])} ${where}: ${what}`);
     const [first] = alike;
     const { hint: next, fixedByApply } = first;
     terminal.finding(`    why:  ${explainFinding(first)}`);
-    const orFix = fixedByApply && next?.startsWith('quorate apply') !== true ? ' (or quorate doctor --fix)' : '';
+    const orFix = fixedByApply && first.command?.[0] !== 'apply' ? ` (or ${command('doctor --fix')})` : '';
     // Not wrapped, so that the command can be copied.
     if (next !== undefined)
       terminal.result(terminal.typed(`    next: ${terminal.paint('cyan', terminal.typed(next))}${orFix}`));

@@ -1,7 +1,10 @@
 // The human-readable output of `quorate status`.
 
 import { quoteShellIfNeeded } from '#templates';
+import { type DoctorFinding, groupFindings } from '../../doctor/finding.js';
 import { enginesByName } from '../../engine/engines.js';
+import { command } from '../../errors/hints.js';
+import { areStopped } from '../../operations/health/members.js';
 import {
   type CertificateReport,
   formatDaysLeft,
@@ -10,11 +13,8 @@ import {
   type StatusReport,
 } from '../../operations/status.js';
 import type { EngineName } from '../../plan/plan.js';
-import { upCommandLine } from '../../runtime/hints.js';
-import { alarmTexts } from '../../store/maintenance.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../text/shown.js';
 import { mainScriptPath } from '../../version.js';
-import { usesOldDirPath } from '../../workspace/pid-files.js';
 import type { Terminal } from '../terminal.js';
 import type { Context } from './command.js';
 
@@ -46,27 +46,6 @@ function memberRows(members: readonly MemberReport[], hasVersions = false): read
   ];
 }
 
-/** Suggested next commands; members with the same advice share a line. */
-function hintLines(members: readonly MemberReport[]): readonly string[] {
-  const advised = new Map<string, string[]>();
-  for (const { name, next } of members) if (next !== undefined) advised.set(next, [...(advised.get(next) ?? []), name]);
-  return [...advised].map(
-    ([next, names]) => `${names.length === members.length ? '' : `for ${names.join(', ')}: `}${next}`,
-  );
-}
-
-/** With a clock that is behind, the CA seems not yet valid, and so does every certificate. */
-const clockHint = ([authority]: readonly CertificateReport[], now: Date): readonly string[] =>
-  authority?.notBefore !== undefined && now < new Date(authority.notBefore)
-    ? ['set the clock of this machine: timedatectl set-ntp true']
-    : [];
-
-/** After DIR was moved, its client kits name files in the old folder. */
-async function movedHint(dir: string, members: readonly MemberReport[]): Promise<readonly string[]> {
-  const moved = await Promise.all(members.map(({ name, pid }) => pid !== undefined && usesOldDirPath(dir, name)));
-  return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upCommandLine()}`] : [];
-}
-
 const certificateRow = (report: CertificateReport): string[] => [
   // The JSON output keeps the name `authority`.
   report.name === 'authority' ? 'CA' : report.name,
@@ -75,17 +54,12 @@ const certificateRow = (report: CertificateReport): string[] => [
   report.reason ?? (report.kind === 'device' ? 'has stopped renewing' : ''),
 ];
 
-/** Limits the rows of a summary, and the hints. */
+/** Limits the rows of a summary. */
 const maxListed = 20;
 
 export function healthOf({ healthy, members }: StatusReport, terminal: Terminal): string {
   if (healthy) return terminal.paint('green', 'healthy');
-  return terminal.paint('red', members.every(({ ended }) => ended !== undefined) ? 'not running' : 'not healthy');
-}
-
-export function sayAlarms(terminal: Terminal, { members }: StatusReport): void {
-  for (const kind of new Set(members.flatMap(({ alarms = [] }) => alarms)))
-    terminal.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
+  return terminal.paint('red', areStopped(members) ? 'not running' : 'not healthy');
 }
 
 /** A summary omits Raft's counters while all is well, and has the reasons below the table, where they fit. */
@@ -137,31 +111,32 @@ export function sayTables(terminal: Terminal, report: StatusReport, { now }: Con
   sayCertificates(terminal, certificates, now());
 }
 
-export async function sayProblems(report: StatusReport, { terminal, dir, now, flag }: Context): Promise<void> {
-  const { engine, members, certificates } = report;
-  const due = certificates.filter((certificate) => isRenewalDue(certificate, now())).length;
-  if (due > 0) terminal.say(terminal.paint('yellow', `warning: certificates that are due for renewal: ${due}`));
-  const general = [
-    ...clockHint(certificates, now()),
-    ...(await movedHint(dir, members)),
-    ...[...new Set(certificates.flatMap(({ next }) => next ?? []))].slice(0, maxListed),
-  ];
-  sayAlarms(terminal, report);
-  const hints = [...general, ...hintLines(members)];
-  if (!report.healthy && members.every(({ next }) => next === undefined))
-    hints.push(`quorate recover${flag} finds the cause, and offers a repair`);
-  for (const line of hints) terminal.hint(line);
+/** One cause, such as a portal that is down, can affect thousands of certificates. */
+const maxFindingsPerCode = 10;
+
+/** Findings with the same hint share it. */
+export function sayFindings(terminal: Terminal, findings: readonly DoctorFinding[]): void {
+  const limit = terminal.verbose ? findings.length : maxFindingsPerCode;
+  const listed = groupFindings(findings, ({ code }) => code).flatMap((alike) => alike.slice(0, limit));
+  for (const alike of groupFindings(listed, ({ hint }) => hint)) {
+    for (const { severity, where, what } of alike) {
+      if (severity === 'info') terminal.say(`note: ${where}: ${what}`);
+      else terminal.warn(`${where}: ${what}`);
+    }
+    const [{ hint }] = alike;
+    if (hint !== undefined) terminal.hint(hint);
+  }
+  const omitted = findings.length - listed.length;
+  if (omitted > 0) terminal.say(`${pluralize(omitted, 'similar problem')} not shown: ${command('status --verbose')}`);
+}
+
+export async function sayBootAdvice({ terminal, dir }: Context, { engine, members }: StatusReport): Promise<void> {
   if (!members.some(({ ended }) => ended === 'machine-restarted')) return;
-  terminal.say(`to start them whenever this machine starts, add this line with crontab -e:`);
+  terminal.say(`to start the members whenever this machine starts, add this line with crontab -e:`);
   terminal.sayCommands(await bootLine(engine, dir));
 }
 
-export function sayBackup(
-  { terminal, now }: Context,
-  { hostUpkeep }: StatusReport,
-  last: string | undefined,
-  everyHours: number,
-): void {
+export function sayBackup({ terminal, now }: Context, { hostUpkeep }: StatusReport, last: string | undefined): void {
   if (last === undefined && hostUpkeep === undefined) return;
   const hours = Math.floor((now().getTime() - Date.parse(last ?? '')) / 3_600_000);
   if (!terminal.isBrief) terminal.result('');
@@ -170,9 +145,6 @@ export function sayBackup(
   );
   if (last === undefined && hostUpkeep?.errors.length === 0)
     terminal.say('the hosts check every hour whether one is due');
-  if (hostUpkeep !== undefined && hours >= 2 * everyHours)
-    terminal.warn('the hosts have stopped saving backups: run journalctl --unit=quorate-upkeep on a host to see why');
-  for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${escapeInvisible(error)}`);
 }
 
 /** A line of crontab(5) that starts the members of DIR when this machine starts. */

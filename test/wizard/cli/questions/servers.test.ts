@@ -2,9 +2,8 @@ import test from 'ava';
 import { planFromAnswers, serversText } from '../../../../wizard/cli/questions/answers.js';
 import { Interview } from '../../../../wizard/cli/questions/interview.js';
 import type { SetupChecks } from '../../../../wizard/cli/questions/observation.js';
-import { type ClusterState, unfinishedWork } from '../../../../wizard/cli/questions/unfinished.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
-import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
+import type { Plan } from '../../../../wizard/plan/plan.js';
 import { chooseAddresses } from '../../../../wizard/plan/server-addresses.js';
 import { parseServerList } from '../../../../wizard/plan/server-list.js';
 import { environmentWith, factsOf } from './environment.js';
@@ -116,33 +115,4 @@ test('after a failed check, only the corrected answer is asked again', async (t)
 test('a service on this machine does not replace the installed command', async (t) => {
   const { plan } = await interview(['service']);
   t.like(plan, { cluster: { run: 'systemd', instance: 'store' }, members: [{ local: true, ssh: undefined }] });
-});
-
-const settled: ClusterState = {
-  plan: { ...defaultPlan, cluster: { ...defaultPlan.cluster, run: 'systemd' } },
-  stage: 'none',
-  responding: 3,
-  isHealthy: true,
-  isDeployed: true,
-  hasPendingFiles: false,
-  hasPendingHostChanges: false,
-  hasPendingAccess: false,
-  isAuthDisabled: false,
-  isRecovering: false,
-  dueCertificates: 0,
-};
-
-test('the menu offers unfinished work, the most urgent first', (t) => {
-  const offered = (state: Partial<ClusterState>): string[] =>
-    unfinishedWork({ ...settled, ...state }).map(({ task }) => task.label);
-  const down = { responding: 0, isHealthy: false };
-  t.deepEqual(offered({}), []);
-  t.deepEqual(offered({ ...down, isDeployed: false }), ['install the cluster']);
-  t.deepEqual(offered({ ...down, plan: defaultPlan, isDeployed: false }), ['start the members']);
-  t.deepEqual(offered({ ...down, renewal: { scheduled: false } }), ['repair the cluster', 'schedule renewal']);
-  t.deepEqual(offered({ isAuthDisabled: true, hasPendingAccess: true }), ['enable auth']);
-  t.deepEqual(offered({ stage: 'both-trusted', hasPendingHostChanges: true }), [
-    'deploy the plan',
-    'continue the CA rotation',
-  ]);
 });

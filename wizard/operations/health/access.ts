@@ -1,0 +1,47 @@
+// Problems of users, roles and their enforcement. Pure.
+
+import { accessDriftFindings, authFindings } from '../../doctor/access.js';
+import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
+import { quoteIfNeeded } from '../../text/shown.js';
+import type { OpenWatches } from '../users/open-watches.js';
+import { type Health, ifReadable } from './health.js';
+
+const maxNames = 10;
+
+function listNames(names: readonly string[]): string {
+  const shown = names.slice(0, maxNames).map(quoteIfNeeded).join(', ');
+  return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
+}
+
+function openWatchProblem({ users, members }: OpenWatches, isDeployed: boolean): DoctorFinding {
+  const what = `${listNames(users)} lost a role, but etcd keeps serving watches that were open then`;
+  const text = `to close them, restart ${members.join(', ')}`;
+  const step = isDeployed ? { text, command: ['deploy', '--restart'] } : { text };
+  return doctorAdvisoryFinding('watches-open', 'the cluster', what, [step]);
+}
+
+const missingUsersProblem = (names: readonly string[]): DoctorFinding =>
+  doctorAdvisoryFinding(
+    'users-unplanned',
+    'users',
+    `missing from the plan, but still have access: ${listNames(names)}`,
+    [{ text: 'restore their entries, or revoke their certificates', command: ['apply', '--live'] }],
+  );
+
+function storeProblems({ plan, cluster, isDeployed, examination }: Health): DoctorFinding[] {
+  if ('error' in cluster || cluster.access === undefined) return [];
+  const { report, access, openWatches } = cluster;
+  const authIsOn = report.members.every(({ authEnabled }) => authEnabled !== false);
+  const found = authFindings(authIsOn, plan, cluster.servesKubernetesWithoutAuth);
+  if (openWatches !== undefined) found.push(openWatchProblem(openWatches, isDeployed));
+  if ('facts' in access) return [...found, ...accessDriftFindings(access.facts)];
+  // The full examination waits longer for users and roles, and reports its own failure.
+  if (examination !== undefined) return found;
+  const what = `users and roles could not be read: ${access.unknown}`;
+  return [...found, doctorInfoFinding('store-unreachable', 'the cluster', what, [{ command: ['doctor'] }])];
+}
+
+export function accessProblems(health: Health): DoctorFinding[] {
+  const missing = ifReadable(health.missingUsers) ?? [];
+  return [...(missing.length > 0 ? [missingUsersProblem(missing)] : []), ...storeProblems(health)];
+}

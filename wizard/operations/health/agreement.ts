@@ -1,0 +1,59 @@
+// Checks that every member has the same member list and auth state. A client of the whole cluster asks only one of them.
+
+import { isDeepStrictEqual } from 'node:util';
+import { formatHexId } from '#cluster';
+import { successfulResults } from '../../execution/concurrent.js';
+import type { Member } from '../../plan/plan.js';
+import { withRootClient } from '../../store/client.js';
+import { responseTimeoutMs } from '../../store/health.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+/** What one member reports. A field is undefined if its request failed. */
+export interface MemberView {
+  readonly name: string;
+  /** Sorted, and separated by commas. */
+  readonly memberIds: string | undefined;
+  readonly authEnabled: boolean | undefined;
+}
+
+interface ComparedView extends MemberView {
+  readonly disagreement: string | undefined;
+}
+
+const readView = ({ plan, dir, signal }: Workspace, member: Member): Promise<MemberView> =>
+  withRootClient({ ...plan, members: [member] }, dir, async (client) => {
+    const options = { signal, timeoutMs: responseTimeoutMs };
+    const [[listed], [auth]] = await Promise.all([
+      successfulResults([client.memberList({ ...options, serializable: true })], signal),
+      successfulResults([client.auth.status(options)], signal),
+    ]);
+    const ids = listed?.map(({ id }) => formatHexId(id));
+    return { name: member.name, memberIds: ids?.sort().join(', '), authEnabled: auth?.enabled };
+  });
+
+/** Pure. */
+export function findDisagreement(
+  { memberIds, authEnabled }: MemberView,
+  all: readonly MemberView[],
+): string | undefined {
+  if (memberIds !== undefined && all.some((other) => (other.memberIds ?? memberIds) !== memberIds))
+    return `it lists the members ${memberIds}, but other members have another list`;
+  if (authEnabled === false && all.some((other) => other.authEnabled === true))
+    return 'it has auth disabled, but other members have it enabled';
+  return undefined;
+}
+
+/** A disagreement counts only if the members repeat it, since their responses may straddle a change. */
+export async function compareMemberViews(
+  workspace: Workspace,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, ComparedView>> {
+  const members = workspace.plan.members.filter(({ name }) => names.includes(name));
+  const readViews = (): Promise<MemberView[]> => Promise.all(members.map((member) => readView(workspace, member)));
+  const first = await readViews();
+  const views = first.some((view) => findDisagreement(view, first) !== undefined) ? await readViews() : first;
+  const isStable = isDeepStrictEqual(first, views);
+  return new Map(
+    views.map((view) => [view.name, { ...view, disagreement: isStable ? findDisagreement(view, views) : undefined }]),
+  );
+}

@@ -1,0 +1,64 @@
+// Compares the files in DIR with the plan.
+
+import { join } from 'node:path';
+import { type ApplyStep, computePendingSteps } from '../../apply/apply.js';
+import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
+import { applyLive, type DoctorFinding, doctorAdvisoryFinding, doctorWarningFinding } from '../../doctor/finding.js';
+import { readMemberPid, usesOldDirPath } from '../../workspace/pid-files.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+export interface FileDrift {
+  /** What `quorate apply` would do, except because of a move. */
+  readonly steps: readonly ApplyStep[];
+  /** Set if DIR was moved, and its files still refer to the old folder. */
+  readonly move: { readonly from: string; readonly needsRestart: boolean } | undefined;
+  readonly startedBeforeMove: boolean;
+}
+
+export async function observeFiles({ plan, dir, now, runtime }: Workspace): Promise<FileDrift> {
+  const steps = await computePendingSteps(plan, dir, now());
+  const before = await filesBeforeDirMove(plan, dir);
+  const isMoved = ({ artifact, action }: ApplyStep): boolean =>
+    action !== 'restrict' && before?.paths.has(artifact.path) === true;
+  const useOldPath = await Promise.all(
+    plan.members.map(async ({ name }) => (await readMemberPid(dir, name)) !== undefined && usesOldDirPath(dir, name)),
+  );
+  const needsRestart = runtime.texts.afterMove !== undefined;
+  return {
+    steps: steps.filter((step) => !isMoved(step)),
+    move: before !== undefined && steps.some(isMoved) ? { from: before.dir, needsRestart } : undefined,
+    startedBeforeMove: useOldPath.includes(true),
+  };
+}
+
+function moveProblems({ move, startedBeforeMove }: FileDrift, dir: string): DoctorFinding[] {
+  const restart = [{ command: ['up', '--detach'] }];
+  if (move === undefined)
+    return startedBeforeMove
+      ? [doctorAdvisoryFinding('folder-moved', dir, 'moved after its members started', restart)]
+      : [];
+  const what = `moved from ${move.from}, and its files still refer to that folder`;
+  if (move.needsRestart) return [doctorWarningFinding('folder-moved', dir, what, restart)];
+  return [{ ...doctorWarningFinding('folder-moved', dir, what, [{ command: ['apply'] }]), fixedByApply: true }];
+}
+
+const isAboutCertificate = ({ artifact: { kind }, action }: ApplyStep): boolean =>
+  kind === 'key-pair' || kind === 'certificate' || (kind === 'authority' && action !== 'restrict');
+
+/** @param verified the paths for which the certificate checks have a more precise finding */
+export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySet<string>): DoctorFinding[] {
+  const differences = drift.steps.flatMap((step): DoctorFinding[] => {
+    const { action, artifact, because } = step;
+    const where = join(dir, artifact.path);
+    const what = because || 'missing';
+    const found =
+      action === 'restrict'
+        ? doctorWarningFinding('mode-differs', where, what, [{ command: ['apply'] }])
+        : doctorWarningFinding('file-differs', where, what, applyLive);
+    if (!isAboutCertificate(step)) return [action === 'remove' ? found : { ...found, fixedByApply: true }];
+    const isVerified =
+      verified.has(where) || (artifact.kind === 'key-pair' && verified.has(join(dir, artifact.keyPath)));
+    return isVerified ? [] : [{ ...found, advisory: true }];
+  });
+  return [...moveProblems(drift, dir), ...differences];
+}

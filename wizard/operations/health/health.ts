@@ -1,0 +1,60 @@
+import type { LiveAccess } from '../../access/drift.js';
+import type { InventoryEntry } from '../../certificates/inventory/entry.js';
+import type { DoctorFinding } from '../../doctor/finding.js';
+import type { Finding } from '../../errors/finding.js';
+import type { Plan } from '../../plan/plan.js';
+import type { PendingChange } from '../../runtime/runtime.js';
+import type { RotationStage } from '../../workspace/rotation-stage.js';
+import type { ServiceStatus } from '../service-findings.js';
+import type { StatusReport } from '../status.js';
+import type { OpenWatches } from '../users/open-watches.js';
+import type { FileDrift } from './files.js';
+
+/** `full` adds the slower checks of `quorate doctor`: every certificate and port, hashes, metrics and this machine. */
+export type HealthDepth = 'quick' | 'full';
+
+/** The result of an observation that missing or damaged files in DIR prevented. */
+export interface Unreadable {
+  readonly error: Error & { readonly hint?: string | undefined };
+}
+
+export const ifReadable = <Value extends object>(value: Value | Unreadable): Value | undefined =>
+  'error' in value ? undefined : value;
+
+/** What the members report. */
+export interface ClusterHealth {
+  readonly report: StatusReport;
+  /** Undefined unless a member has a leader. */
+  readonly access: LiveAccess | undefined;
+  readonly openWatches: OpenWatches | undefined;
+  /** Whether enabling auth could lock out a Kubernetes API server. */
+  readonly servesKubernetesWithoutAuth: boolean;
+  readonly unfinishedRecovery: string | undefined;
+}
+
+/** The observed state of a cluster and its DIR. `findProblems` evaluates it. */
+export interface Health {
+  readonly plan: Plan;
+  readonly dir: string;
+  readonly cluster: ClusterHealth | Unreadable;
+  readonly files: FileDrift | Unreadable;
+  readonly inventory: readonly InventoryEntry[];
+  readonly services: ServiceStatus;
+  /** Whether `quorate deploy` has started members. */
+  readonly isDeployed: boolean;
+  readonly pendingOnHosts: readonly PendingChange[];
+  /** The hosts of API servers that lack the files in DIR/kubeadm. */
+  readonly outdatedControlPlane: readonly string[];
+  /** Users who have been deleted from the plan, but not revoked. */
+  readonly missingUsers: readonly string[] | Unreadable;
+  readonly rotation: { readonly stage: RotationStage; readonly replacesKeys: boolean };
+  readonly overdueTasks: readonly string[];
+  /** ISO 8601. */
+  readonly lastBackup: string | undefined;
+  /** Of the key that signs the shared copies of DIR. */
+  readonly fingerprint: string | undefined;
+  /** Set if another administrator has a newer copy of DIR. */
+  readonly outdated: Finding | undefined;
+  /** The results of the checks that only the depth `full` runs. */
+  readonly examination: readonly DoctorFinding[] | undefined;
+}

@@ -1,0 +1,106 @@
+// Problems of members and their hosts. Pure.
+
+import {
+  applyLive,
+  type DoctorFinding,
+  doctorAdvisoryFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+} from '../../doctor/finding.js';
+import type { Hint, NextStep } from '../../errors/hints.js';
+import { alarmTexts } from '../../store/maintenance.js';
+import { unplannedMembersHint } from '../members/unplanned.js';
+import type { MemberReport } from '../status.js';
+import { type Health, ifReadable } from './health.js';
+
+const recover: Hint = [{ command: ['recover'] }];
+const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];
+
+function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | undefined {
+  const { state, reason = state, next } = member;
+  const where = member.name === '-' ? member.endpoint : member.name;
+  if (member.ended !== undefined) return doctorErrorFinding('unreachable', where, 'not running', start);
+  // `recover` diagnoses the same faults, and asks before it acts.
+  if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command: ['recover'] };
+  if (state === 'unreachable') return doctorErrorFinding('unreachable', where, 'does not respond', repair);
+  if (state === 'no leader') return doctorErrorFinding('no-leader', where, 'no leader', repair);
+  return member.isDiverged ? doctorErrorFinding('members-diverged', where, reason, repair) : undefined;
+}
+
+/** @param repair the hint for problems whose cause is unknown */
+export function availabilityProblems(members: readonly MemberReport[], repair: Hint): DoctorFinding[] {
+  const alarms = new Set(members.flatMap((member) => member.alarms ?? []));
+  return [
+    ...members.flatMap((member) => memberProblem(member, repair) ?? []),
+    ...[...alarms].map((kind) =>
+      doctorErrorFinding('alarm-raised', 'the cluster', `alarm ${kind}: ${alarmTexts[kind]}`, repair),
+    ),
+  ];
+}
+
+export const areStopped = (members: readonly MemberReport[]): boolean =>
+  members.every(({ ended }) => ended !== undefined);
+
+function runningProblems({ plan, cluster, isDeployed }: Health): DoctorFinding[] {
+  const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
+  const awaitsDeployment = !isDeployed && ['systemd', 'static-pod'].includes(plan.cluster.run);
+  const deploy = [{ command: ['deploy'] }];
+  if (awaitsDeployment && members.every(({ state }) => state === 'unreachable'))
+    return [doctorAdvisoryFinding('not-deployed', 'the cluster', 'not installed yet, or not running', deploy)];
+  if (members.length > 0 && areStopped(members))
+    return [doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', start)];
+  // A member that has not joined is not expected to respond.
+  const joined = members.filter(({ name, state }) => state !== 'unreachable' || !absentMembers.includes(name));
+  const hasStopped = joined.some(({ ended }) => ended !== undefined);
+  const repair = hasStopped ? [...start, { text: 'if that is not enough', command: ['recover'] }] : recover;
+  const found = availabilityProblems(joined, repair);
+  if (!awaitsDeployment) return found;
+  return [
+    ...found,
+    doctorInfoFinding('not-deployed', 'the cluster', 'Quorate does not manage its members yet', deploy),
+  ];
+}
+
+function membershipProblems({ plan, cluster }: Health): DoctorFinding[] {
+  const { members = [], absentMembers = [], unplannedMembers = [] } = ifReadable(cluster)?.report ?? {};
+  const canChange = members.some(({ state }) => state === 'leader') && !members.some(({ isDiverged }) => isDiverged);
+  // An interrupted recovery leaves the same state as an edit of the plan.
+  const join = canChange ? [...applyLive, { text: 'if a recovery was interrupted', command: ['recover'] }] : recover;
+  const remove = canChange ? unplannedMembersHint(plan) : recover;
+  return [
+    ...absentMembers.map((name) =>
+      doctorWarningFinding('members-differ', name, 'in the plan, but not in the cluster', join),
+    ),
+    ...unplannedMembers.map((name) =>
+      doctorWarningFinding('members-differ', name, 'in the cluster, but not in the plan', remove),
+    ),
+  ];
+}
+
+export function memberProblems(health: Health): DoctorFinding[] {
+  const unfinished = ifReadable(health.cluster)?.unfinishedRecovery;
+  return [
+    ...(unfinished === undefined
+      ? []
+      : [doctorAdvisoryFinding('recovery-unfinished', 'the cluster', unfinished, recover)]),
+    ...runningProblems(health),
+    ...membershipProblems(health),
+  ];
+}
+
+/** Missing certificates are an error: until a host has the revocation list, its member accepts revoked ones. */
+export const hostProblems = ({ pendingOnHosts, outdatedControlPlane }: Health): DoctorFinding[] => [
+  ...pendingOnHosts.map(({ member, scope }) =>
+    scope === 'certificates'
+      ? doctorErrorFinding('host-outdated', member, 'its host lacks certificates or the revocation list', [
+          { command: ['deploy', '--certificates'] },
+        ])
+      : doctorWarningFinding('host-outdated', member, 'its host lacks changed settings', applyLive),
+  ),
+  ...outdatedControlPlane.map((host) =>
+    doctorWarningFinding('control-plane-outdated', host, 'it lacks the current files of the API server', [
+      { command: ['kubeadm', '--yes'] },
+    ]),
+  ),
+];

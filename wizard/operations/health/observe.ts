@@ -1,0 +1,126 @@
+import { join } from 'node:path';
+import { withTimeout } from '#cluster';
+import { PkiError, pathExists } from '#pki';
+import { readLiveAccess } from '../../access/drift.js';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
+import type { InventoryEntry } from '../../certificates/inventory/entry.js';
+import { collectInventory } from '../../certificates/inventory/inventory.js';
+import type { DoctorFinding } from '../../doctor/finding.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Finding } from '../../errors/finding.js';
+import { successfulResults } from '../../execution/concurrent.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
+import { savedBackups } from '../../store/backup-files.js';
+import { servesKubernetes, withRootClient } from '../../store/client.js';
+import { responseTimeoutMs } from '../../store/health.js';
+import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
+import { signingKeyFingerprint } from '../../workspace/dir-copy.js';
+import { kitsFolder, pkiFolder } from '../../workspace/layout.js';
+import { readRotationStage, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
+import { overdueTasks } from '../../workspace/upkeep-record.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { findUnfinishedRecovery } from '../recovery/unfinished.js';
+import { observeServices } from '../service-findings.js';
+import { collectClusterStatus, isServing, type StatusReport } from '../status.js';
+import { findOpenWatches } from '../users/open-watches.js';
+import { observeFiles } from './files.js';
+import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
+
+/** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
+export async function observeHealth(workspace: Workspace, depth: HealthDepth): Promise<Health> {
+  const { plan, dir, now, runtime, signal } = workspace;
+  // Before any request: comparing thousands of client kits would use up its timeout.
+  const files = await observeFiles(workspace).catch(asUnreadable);
+  const pendingInventory = observeInventory(workspace);
+  const [inventory, cluster, services, outdated, examination] = await Promise.all([
+    pendingInventory,
+    observeMembers(workspace, pendingInventory).catch(asUnreadable),
+    observeServices(plan, workspace),
+    findNewerCopy(workspace),
+    depth === 'full' ? examine(workspace) : undefined,
+  ]);
+  signal.throwIfAborted();
+  return {
+    plan,
+    dir,
+    cluster,
+    files,
+    inventory,
+    services,
+    isDeployed: await runtime.driver.isDeployed(dir),
+    pendingOnHosts: await runtime.driver.pendingChanges(dir),
+    outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),
+    missingUsers: await usersMissingFromPlan(plan, dir, now()).catch(asUnreadable),
+    rotation: { stage: await readRotationStage(dir), replacesKeys: await rotationReplacesKeys(dir) },
+    overdueTasks: await overdueTasks(plan, dir, now()),
+    lastBackup: await findLastBackup(workspace, ifReadable(cluster)?.report),
+    fingerprint: await signingKeyFingerprint(dir),
+    outdated,
+    examination,
+  };
+}
+
+function asUnreadable(error: unknown): Unreadable {
+  if (error instanceof PkiError || (error instanceof WizardError && error.code !== 'cancelled')) return { error };
+  throw error;
+}
+
+/** Empty before the first `quorate apply`. */
+async function observeInventory(workspace: Workspace): Promise<readonly InventoryEntry[]> {
+  const { plan, dir } = workspace;
+  const hasCertificates =
+    (await pathExists(join(dir, pkiFolder))) ||
+    (await pathExists(join(dir, kitsFolder))) ||
+    (await needsCaImport(plan, dir));
+  return hasCertificates ? collectInventory(plan, workspace) : [];
+}
+
+async function observeMembers(
+  workspace: Workspace,
+  inventory: Promise<readonly InventoryEntry[]>,
+): Promise<ClusterHealth> {
+  const { plan, dir, signal } = workspace;
+  const report = await collectClusterStatus(workspace, inventory);
+  // Members that do not respond would only delay the remaining requests.
+  const serving = plan.members.filter(({ name }) =>
+    report.members.some((each) => each.name === name && isServing(each)),
+  );
+  const reachable = { ...plan, members: serving };
+  const access = serving.length > 0 ? await readLiveAccess(reachable, dir, signal) : undefined;
+  const known = access !== undefined && 'facts' in access ? access : undefined;
+  return {
+    report,
+    access,
+    openWatches: known && (await findOpenWatches(reachable, workspace, known.facts.log)),
+    servesKubernetesWithoutAuth: known?.authIsOn === false && (await hasKubernetesData(workspace)),
+    unfinishedRecovery: await findUnfinishedRecovery(plan, workspace),
+  };
+}
+
+async function hasKubernetesData({ plan, dir, signal }: Workspace): Promise<boolean> {
+  const request = withRootClient(plan, dir, (client) =>
+    withTimeout(responseTimeoutMs, signal, (late) => servesKubernetes(client, late)),
+  );
+  return (await successfulResults([request], signal)).includes(true);
+}
+
+async function findNewerCopy(workspace: Workspace): Promise<Finding | undefined> {
+  if (workspace.plan.admins === undefined) return undefined;
+  const { checkForNewerCopy } = await import('../sharing/share.js');
+  return checkForNewerCopy({ ...workspace, say: () => {}, progress: () => {} }, workspace.plan);
+}
+
+async function examine(workspace: Workspace): Promise<readonly DoctorFinding[]> {
+  const { examineManagedCluster } = await import('../../doctor/examine.js');
+  return examineManagedCluster(workspace.plan, workspace);
+}
+
+async function findLastBackup(
+  { plan, dir, now }: Workspace,
+  report: StatusReport | undefined,
+): Promise<string | undefined> {
+  if (hasHostUpkeep(plan)) return report?.hostUpkeep?.lastBackup;
+  const [latest] = await savedBackups(plan, dir, now());
+  return latest && new Date(latest.savedAt).toISOString();
+}

@@ -1,0 +1,97 @@
+// The one list of problems that `status`, `doctor` and the menu show. Pure.
+
+import { join } from 'node:path';
+import { withExpiryFindings } from '../../doctor/expiry.js';
+import {
+  type DoctorCode,
+  type DoctorFinding,
+  dedupeAndSortFindings,
+  doctorAdvisoryFinding,
+  doctorErrorFinding,
+  findingKey,
+} from '../../doctor/finding.js';
+import { rotationFindings } from '../../doctor/rotation.js';
+import { serviceFindings } from '../service-findings.js';
+import { accessProblems } from './access.js';
+import { fileProblems } from './files.js';
+import { type Health, ifReadable } from './health.js';
+import { hostProblems, memberProblems } from './members.js';
+import { upkeepProblems } from './upkeep.js';
+
+/** Errors first, then warnings, then notes. */
+export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
+  const { plan, dir, rotation, examination = [] } = health;
+  const files = ifReadable(health.files);
+  const quick = [
+    ...unreadableProblems(health),
+    ...memberProblems(health),
+    ...(files === undefined ? [] : fileProblems(files, dir, new Set(examination.map(({ where }) => where)))),
+    ...hostProblems(health),
+    ...accessProblems(health),
+    ...rotationFindings(rotation.stage, rotation.replacesKeys),
+    ...upkeepProblems(health, now),
+    ...serviceFindings(plan, health.services),
+  ];
+  const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir);
+  return dedupeAndSortFindings(withOutdatedDir(withClockProblem(all, health, now), health));
+}
+
+function unreadableProblems({ files, missingUsers, cluster }: Health): DoctorFinding[] {
+  // A client kit of root that has not been written yet is reported as a missing file.
+  const awaitsApply = 'steps' in files && files.steps.length > 0;
+  return [files, missingUsers, ...(awaitsApply ? [] : [cluster])].flatMap((each) =>
+    'error' in each ? doctorErrorFinding('authority-unreadable', 'DIR', each.error.message, each.error.hint) : [],
+  );
+}
+
+/** The examination has more detail about these, for example a finding for each port. */
+const examinedInDetail: readonly DoctorCode[] = ['unreachable', 'no-leader', 'alarm-raised'];
+
+/** Where both have found the same problem, keeps one finding. */
+function withExamination(quick: readonly DoctorFinding[], examination: readonly DoctorFinding[]): DoctorFinding[] {
+  const replaced = examinedInDetail.filter((code) => examination.some((each) => each.code === code));
+  const kept = quick.filter(({ code }) => !replaced.includes(code));
+  const known = new Set(kept.map(findingKey));
+  return [...kept, ...examination.filter((each) => !known.has(findingKey(each)))];
+}
+
+const causedByClock: readonly DoctorCode[] = ['not-yet-valid', 'clock-differs', 'store-unreachable', 'unreachable'];
+
+/** If the clock is behind, not only the CA but every certificate seems not yet valid. Reports only the cause. */
+function withClockProblem(
+  found: readonly DoctorFinding[],
+  { inventory, dir }: Health,
+  now: Date,
+): readonly DoctorFinding[] {
+  const [ca] = inventory;
+  if (ca?.certificate === undefined || now >= ca.certificate.notBefore) return found;
+  const what = `CA: not valid before ${ca.certificate.notBefore.toISOString()}`;
+  const hint = 'set the clock of this machine: timedatectl set-ntp true';
+  return [
+    doctorErrorFinding('not-yet-valid', join(dir, ca.where), what, hint),
+    ...found.filter(({ code }) => !causedByClock.includes(code)),
+  ];
+}
+
+const comparedWithDir: readonly DoctorCode[] = [
+  'access-differs',
+  'certificate-without-user',
+  'control-plane-outdated',
+  'file-differs',
+  'host-outdated',
+  'members-differ',
+  'recovery-unfinished',
+  'rotation-unfinished',
+  'user-without-certificate',
+  'users-unplanned',
+];
+
+/** Advice that follows from an outdated DIR would undo the other administrator's change. */
+function withOutdatedDir(found: readonly DoctorFinding[], { outdated }: Health): readonly DoctorFinding[] {
+  if (outdated === undefined) return found;
+  const { what, hint } = outdated;
+  return [
+    doctorAdvisoryFinding('dir-outdated', 'DIR', what, hint),
+    ...found.map((each) => (comparedWithDir.includes(each.code) ? { ...each, hint, command: undefined } : each)),
+  ];
+}

@@ -1,0 +1,58 @@
+import { computeDrift } from '../../access/drift.js';
+import type { AccessChange } from '../../access/plan-access.js';
+import { type DoctorFinding, dedupeAndSortFindings, doctorAdvisoryFinding } from '../../doctor/finding.js';
+import type { HostInstallation } from '../on-host/installation.js';
+import type { ServiceStatus } from '../service-findings.js';
+import { formatDaysLeft, isRenewalDue, type StatusReport } from '../status.js';
+import type { Health } from './health.js';
+import { availabilityProblems } from './members.js';
+import { findProblems } from './problems.js';
+import { hostUpkeepProblems } from './upkeep.js';
+
+/** What `quorate status` shows, in every format. */
+export interface HealthSummary
+  extends StatusReport,
+    ServiceStatus,
+    Pick<Health, 'lastBackup' | 'fingerprint' | 'outdated' | 'pendingOnHosts'> {
+  readonly pendingAccess: readonly AccessChange[];
+  readonly findings: readonly DoctorFinding[];
+}
+
+/** Pure. @throws WizardError `files-refused` if root's client kit could not be used */
+export function summarizeHealth(health: Health, now: Date): HealthSummary {
+  const { cluster, services, lastBackup, fingerprint, outdated, pendingOnHosts } = health;
+  if ('error' in cluster) throw cluster.error;
+  const drift = cluster.access && outdated === undefined ? computeDrift(cluster.access) : undefined;
+  const changes = drift !== undefined && 'changes' in drift ? drift.changes : [];
+  return {
+    ...cluster.report,
+    ...services,
+    lastBackup,
+    fingerprint,
+    outdated,
+    pendingOnHosts,
+    pendingAccess: changes.filter(({ action }) => action !== 'keep'),
+    findings: findProblems(health, now),
+  };
+}
+
+/** The problems that are visible without DIR. Pure. @param installation the member on this machine */
+export function findEndpointProblems(
+  report: StatusReport,
+  installation: HostInstallation | undefined,
+  now: Date,
+): readonly DoctorFinding[] {
+  const repair =
+    installation === undefined
+      ? 'run quorate doctor with the same options'
+      : 'on the machine with DIR: quorate recover';
+  const due = report.certificates.filter((each) => isRenewalDue(each, now));
+  return dedupeAndSortFindings([
+    ...availabilityProblems(report.members, repair),
+    ...due.map((each) => {
+      const code = each.standing === 'expired' ? 'expired' : 'expires-soon';
+      return doctorAdvisoryFinding(code, each.path, `${each.name}: ${formatDaysLeft(each)}`, each.next);
+    }),
+    ...hostUpkeepProblems(report, installation?.upkeep?.backups.everyHours ?? 0, 'quorate', now),
+  ]);
+}
