@@ -53,7 +53,6 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
   const folder = resolve(dir ?? (environment.QUORATE_DIR || (isInside ? '.' : defaultDir)));
   const run = (words: readonly string[]): Promise<ExitCode> =>
     parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
-  const flag = dir === undefined ? '' : ` --dir ${(await import('#templates')).quoteShellIfNeeded(dir)}`;
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('./questions/ask.js')).confirm(question));
   const { say, progress } = terminal;
@@ -62,7 +61,7 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
     report: terminal,
     dir: folder,
     hasDirOption: dir !== undefined,
-    flag,
+
     signal,
     now,
     passphrases,

@@ -163,6 +163,7 @@ const confirmation = (command: string): string[] =>
 async function followHint(t: ExecutionContext, site: Site, hint: string): Promise<void> {
   const [commands = ''] = /(?<!\S)(quorate|kubectl) [^,;]*/.exec(hint) ?? [];
   for (const command of commands.split(' && ')) {
+    if (command.startsWith('quorate')) t.true(command.includes(` --dir ${site.dir}`), command);
     if (command.startsWith('kubectl')) await site.shell?.(command);
     else
       await site.run(command.slice('quorate '.length).replace('FOLDER', temporaryFolder(t)), ...confirmation(command));

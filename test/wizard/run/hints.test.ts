@@ -12,7 +12,7 @@ test('hints of the PKI, the wizard and the store run as printed', async (t) => {
   const cluster = await plannedCluster(t, { dir: join(temporaryFolder(t), "ann's cluster") });
   const follow = async (args: readonly string[], pattern: RegExp): Promise<void> => {
     const { stderr } = await cluster.run(args);
-    const hinted = await runHint(pattern.exec(stderr)?.[1] ?? 'false');
+    const hinted = await runHint(pattern.exec(stderr)?.[1] ?? 'false', temporaryFolder(t));
     t.is(hinted.code, 0, stderr + hinted.stderr);
   };
   await follow(['cert', 'list'], /or with (quorate apply.*) if there is a plan/);

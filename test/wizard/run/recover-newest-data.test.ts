@@ -120,7 +120,7 @@ judge('etcdctl').test(
       /the data of m3 differs, and has more writes.*\nhint: to keep the data of m3 \(revision \d+\) and discard that of m1, m2: quorate (.*?);/.exec(
         stderr,
       ) ?? [];
-    t.regex(hinted, /^recover --replace m1 m2/, stderr);
+    t.regex(hinted, /^recover --replace m1 m2 --dir /, stderr);
     await done(`${hinted} --yes`);
     t.is(await storedValue(cluster, '/app/a'), 'acknowledged');
   },

@@ -12,8 +12,6 @@ export interface Context extends Session {
   readonly passphrases: Passphrases;
   /** Whether `--dir` was given. */
   readonly hasDirOption: boolean;
-  /** ` --dir DIR` as it was typed, for commands in messages; empty where DIR is the default. */
-  readonly flag: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Runs another command on the same DIR. The wizard uses it to execute its answers. */
   readonly run: (words: readonly string[]) => Promise<ExitCode>;

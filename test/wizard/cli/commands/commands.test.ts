@@ -64,7 +64,7 @@ test('plan lists pending steps as text or JSON, and exits with 2', async (t) => 
   const { code, stdout, stderr } = await quorate(['plan'], '', { QUORATE_DIR: dir });
   t.is(code, 2);
   t.regex(stdout, /^create +pki +key and certificate of demo CA\n/);
-  t.regex(stderr, /^\d+ changes, 0 up to date; quorate apply makes the changes\n$/);
+  t.regex(stderr, /^\d+ changes, 0 up to date; quorate apply --dir \S+ makes the changes\n$/);
   const json = await quorate(['plan', '--json', '--dir', dir]);
   t.is(json.code, 2);
   const { steps } = JSON.parse(json.stdout);

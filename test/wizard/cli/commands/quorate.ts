@@ -49,9 +49,9 @@ export function start(
 export const quorate = (...given: Parameters<typeof start>): Promise<Ended> => start(...given).ended;
 
 /** Runs a suggested command in a shell, exactly as it was printed: nothing else tells it where DIR is. */
-export function runHint(line: string): Promise<Ended> {
+export function runHint(line: string, cwd?: string): Promise<Ended> {
   const script = `quorate() { ${quoteShell(process.execPath)} ${quoteShell(main)} "$@"; }\n${line}`;
-  const child = spawn('sh', ['-c', script], { env: withoutTerminal() });
+  const child = spawn('sh', ['-c', script], { cwd, env: withoutTerminal() });
   child.stdin.end();
   return endOf(child);
 }
