@@ -164,7 +164,7 @@ async function asFarAsReadable(look: () => Promise<DoctorFinding[]>): Promise<Do
 
 /** Marks problems that apply fixes: missing or wrong certificates, and file modes. */
 const markFixable = (found: DoctorFinding): DoctorFinding =>
-  found.code === 'key-exposed' || found.hint?.startsWith('quorate apply') ? { ...found, fixedByApply: true } : found;
+  found.code === 'key-exposed' || found.command?.[0] === 'apply' ? { ...found, fixedByApply: true } : found;
 
 async function examineOwn(plan: Plan, around: DoctorContext, ofAccess: OfAccess): Promise<DoctorFinding[]> {
   const { dir } = around;

@@ -58,12 +58,13 @@ export const toDoctorFindings = (verified: readonly VerificationResult[]): Docto
   verified.flatMap(({ title, findings }) =>
     findings
       .filter(({ code }) => code !== 'valid')
-      .map(({ code, severity, message, path, next, hint }) => ({
+      .map(({ code, severity, message, path, next, hint, command }) => ({
         code,
         severity,
         where: path,
         what: `${title}: ${message}`,
         ...((next ?? hint) !== undefined && { hint: next ?? hint }),
+        ...(command && { command }),
       })),
   );
 

@@ -132,7 +132,7 @@ export function sayFindings(terminal: Terminal, findings: readonly DoctorFinding
 
 export async function sayBootAdvice({ terminal, dir }: Context, { engine, members }: StatusReport): Promise<void> {
   if (!members.some(({ ended }) => ended === 'machine-restarted')) return;
-  terminal.say(`to start the members whenever this machine starts, add this line with crontab -e:`);
+  terminal.say(`to start them whenever this machine starts, add this line with crontab -e:`);
   terminal.sayCommands(await bootLine(engine, dir));
 }
 

@@ -1,5 +1,6 @@
 // Problems of members and their hosts. Pure.
 
+import { endpointText } from '../../certificates/verify/live.js';
 import {
   applyLive,
   type DoctorFinding,
@@ -76,6 +77,19 @@ function membershipProblems({ plan, cluster }: Health): DoctorFinding[] {
       doctorWarningFinding('members-differ', name, 'in the cluster, but not in the plan', remove),
     ),
   ];
+}
+
+/** The closed ports of a member that has not joined need no repair: they get the hint for joining it. */
+export function withJoinHints(found: readonly DoctorFinding[], health: Health): readonly DoctorFinding[] {
+  const differences = membershipProblems(health);
+  return found.map((each) => {
+    if (each.code !== 'unreachable') return each;
+    const member = health.plan.members.find(({ host, clientPort, peerPort }) =>
+      [clientPort, peerPort].some((port) => endpointText({ host, port }) === each.where),
+    );
+    const cause = differences.find(({ where }) => where === member?.name);
+    return cause === undefined ? each : { ...each, hint: cause.hint, command: cause.command };
+  });
 }
 
 export function memberProblems(health: Health): DoctorFinding[] {

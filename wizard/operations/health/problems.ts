@@ -15,12 +15,13 @@ import { serviceFindings } from '../service-findings.js';
 import { accessProblems } from './access.js';
 import { fileProblems } from './files.js';
 import { type Health, ifReadable } from './health.js';
-import { hostProblems, memberProblems } from './members.js';
+import { hostProblems, memberProblems, withJoinHints } from './members.js';
 import { upkeepProblems } from './upkeep.js';
 
 /** Errors first, then warnings, then notes. */
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
-  const { plan, dir, rotation, examination = [] } = health;
+  const { plan, dir, rotation } = health;
+  const examination = withJoinHints(health.examination ?? [], health);
   const files = ifReadable(health.files);
   const quick = [
     ...unreadableProblems(health),
