@@ -45,8 +45,8 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     await bob.done('pull', '--identity', bob.keyFile);
     await bob.done('user', 'remove', 'eve', '--yes');
     const status = await ann.done('status');
-    t.regex(status, /outdated copy.*quorate pull/);
-    t.notRegex(status, /access apply/);
+    t.regex(status, /outdated copy.*\n(warning: .*\n)*hint: quorate pull/);
+    t.notRegex(status, /access apply|apply --live/);
     t.is((await ann.quorate('upkeep')).code, 1);
     const refused = await ann.quorate('upkeep', '--status');
     t.is(refused.code, 1);
@@ -85,7 +85,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     await bob.done('cert', 'rotate-ca', '--new-keys', '--yes');
     t.deepEqual(await readersOfNextBackup(), [true, false]);
     await bob.done('cert', 'rotate-ca', '--finish', '--yes');
-    t.notRegex(await bob.done('status'), /changed settings|not on the hosts/);
+    t.notRegex(await bob.done('status'), /its host lacks/);
 
     for (const command of ['upkeep', 'cert issue client job', 'status']) {
       const { stderr } = await ann.quorate(...command.split(' '));

@@ -40,13 +40,13 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   t.notRegex(await upkeep(), /saved/);
   const failing = await quorate('status');
   t.regex(failing.stdout, /last good backup: none yet/);
-  t.regex(failing.stderr, /upkeep on the host of m1: upkeep\.backups\.command/);
+  t.regex(failing.stderr, /m1: upkeep on its host: upkeep\.backups\.command/);
   t.regex((await quorate('doctor')).stdout, /m1.*upkeep\.backups\.command/);
 
   await host.run('mkdir /mnt/remote');
   t.regex(await upkeep(), /copied .*\nexit 0/);
   t.is(await host.run('ls /mnt/remote'), saved);
-  t.notRegex((await quorate('status')).stderr, /upkeep on the host/);
+  t.notRegex((await quorate('status')).stderr, /upkeep on its host/);
   t.regex(
     await host.run('cat /var/lib/prometheus/node-exporter/*.prom'),
     /^quorate_host_backup_timestamp_seconds\S+ [1-9]/m,

@@ -46,7 +46,7 @@ for (const engine of engineNames) {
     const plan = join(dir, 'quorate.yaml');
     await writeFile(plan, (await readFile(plan, 'utf8')).replaceAll('10.78.1.', '10.78.2.'));
     await done('recover', '--yes');
-    t.notRegex(await done('status'), /wait for|not on the hosts/);
+    t.notRegex(await done('status'), /its host lacks/);
     t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
   });
 

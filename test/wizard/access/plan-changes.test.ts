@@ -22,7 +22,7 @@ for (const engine of engines) {
     edit('access: readwrite', 'access: read');
     t.regex(
       await run('status'),
-      /access changes are pending: quorate access apply.*\n {2}role writer: .*- write prefix \/app\//,
+      /warning: role writer: .*- write prefix \/app\/.*\n(warning: .*\n)*hint: quorate apply --live/,
     );
     await run('upkeep');
     t.is(await app('put', '/app/a', '1'), 'OK\n');
@@ -43,7 +43,7 @@ for (const engine of engines) {
     t.regex(await app('put', '/direct', '2'), denied);
     t.regex(await root('user', 'get', 'other'), /Roles: writer/);
     await run('access', 'apply');
-    t.notRegex(await run('status'), /pending/);
+    t.notRegex(await run('status'), /warning: (role|user) /);
   });
 
   judges.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {

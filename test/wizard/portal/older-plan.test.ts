@@ -35,7 +35,7 @@ judge('etcdctl', 'curl', 'openssl', 'tmux').test(
       ])
         t.regex(
           await done(t, cluster, ...line.split(' '), '--yes'),
-          /missing from the plan, but still have access: shop, ann, cy;/,
+          /missing from the plan, but still have access: shop, ann, cy[;\n]/,
           line,
         );
       await done(t, cluster, 'upkeep');

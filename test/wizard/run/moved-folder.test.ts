@@ -20,7 +20,7 @@ test('after DIR was moved, up restarts the members in the new folder, and kits n
   renameSync(cluster.dir, dir);
   t.regex(
     (await runHere(['status', '--dir', dir])).stderr,
-    /hint: this folder was moved; .*: quorate up --detach --dir .*-moved\n/,
+    /-moved: moved from .*\nhint: quorate up --detach --dir .*-moved\n/,
   );
   const { found } = JSON.parse((await runHere(['doctor', '--json', '--dir', dir])).stdout);
   t.deepEqual(

@@ -46,7 +46,10 @@ for (const engine of ['included', 'etcd'] as const) {
     await done('down');
     loseData(cluster, 'm2', 'm3');
     await killRecovery(cluster, 'created a new cluster');
-    t.regex((await run('status')).stderr, /not in the cluster: m2, m3; to repair it: quorate recover/);
+    t.regex(
+      (await run('status')).stderr,
+      /m2: .* not in the cluster\n.*m3: .* not in the cluster\nhint: .*quorate recover/,
+    );
     await done(`snapshot restore ${cluster.at('start.db')} --yes`);
 
     for (const others of ['running', 'stopped']) {
@@ -72,7 +75,7 @@ judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan ret
   await done('down');
   rmSync(cluster.at('data'), { recursive: true });
   await done(`snapshot restore ${cluster.at('start.db')}`);
-  t.regex((await run('status')).stderr, /has taken m2 out of the plan; to repair it: quorate recover/);
+  t.regex((await run('status')).stderr, /has taken m2 out of the plan\nhint: quorate recover/);
   // A later interruption leaves a member in the plan without its files.
   rmSync(cluster.at('members/m1'), { recursive: true });
   await done('recover --yes');

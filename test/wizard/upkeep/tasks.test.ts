@@ -228,8 +228,8 @@ test('status and doctor warn of tasks that fail or are not run any more', async 
   Object.assign(results.backups, { errors: ['no space'], failingSince: yesterday });
   writeState(cluster.dir, 'upkeep', results);
   const { stderr } = await cluster.run(['status']);
-  t.true(stderr.includes(`warning: quorate upkeep: backups: failing since ${yesterday}: no space\n`), stderr);
-  t.true(stderr.includes(`warning: quorate upkeep: certificates: last run ${longAgo}\n`), stderr);
+  t.true(stderr.includes(`warning: upkeep: backups: failing since ${yesterday}: no space\n`), stderr);
+  t.true(stderr.includes(`warning: upkeep: certificates: last run ${longAgo}\n`), stderr);
   const { code, stdout } = await cluster.run(['doctor']);
   t.is(code, 2, stdout);
   t.regex(stdout, /^warning upkeep: backups: failing since/m);

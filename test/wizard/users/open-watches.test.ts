@@ -37,7 +37,10 @@ judge('etcd', 'etcdctl').test('status names the restart that closes a watch whic
   cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
   await done(t, cluster, 'access', 'apply');
   await receives('second');
-  t.regex(await done(t, cluster, 'status'), /warning: app lost a role, .* watches .* restart m1$/m);
+  t.regex(
+    await done(t, cluster, 'status'),
+    /warning: the cluster: app lost a role, .* watches .*\nhint: .* restart m1$/m,
+  );
 
   await done(t, cluster, 'down');
   await done(t, cluster, 'up', '--detach');
