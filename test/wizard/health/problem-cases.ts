@@ -78,7 +78,7 @@ const cases: readonly ProblemCase[] = [
     text: /the portal: it does not respond/,
     next: 'portal --detach',
     task: 'start the portal',
-    exitCodes: { status: 0, doctor: 1 },
+    exitCodes: { status: 0, doctor: 2 },
     edit: (plan, [port]) => `${plan}portal: { host: 127.0.0.1, port: ${port} }\n`,
     isReverted: true,
   },

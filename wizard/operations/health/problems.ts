@@ -26,7 +26,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
   const quick = [
     ...unreadableProblems(health),
     ...memberProblems(health),
-    ...(files === undefined ? [] : fileProblems(files, dir, new Set(examination.map(({ where }) => where)))),
+    ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
     ...hostProblems(health),
     ...accessProblems(health),
     ...rotationFindings(rotation.stage, rotation.replacesKeys),
@@ -35,6 +35,13 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
   ];
   const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir);
   return dedupeAndSortFindings(withOutdatedDir(withClockProblem(all, health, now), health));
+}
+
+/** Certificates that `apply` would replace, but for which there is a more precise finding. */
+function pathsReportedElsewhere({ dir, inventory, examination = [] }: Health): ReadonlySet<string> {
+  const isClockBehind = inventory[0]?.standing === 'not-yet-valid';
+  const invalid = inventory.filter(({ standing }) => standing === 'expired' || isClockBehind);
+  return new Set([...examination.map(({ where }) => where), ...invalid.map(({ where }) => join(dir, where))]);
 }
 
 function unreadableProblems({ files, missingUsers, cluster }: Health): DoctorFinding[] {
