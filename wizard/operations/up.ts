@@ -16,11 +16,16 @@ import { readMemberPid, requireLocalPids } from '../workspace/pid-files.js';
 import type { Session } from '../workspace/session.js';
 import { isReplacingData } from '../workspace/staged-data.js';
 import { openWorkspace } from '../workspace/workspace.js';
+import { findAddedMembers, withoutMembers } from './members/added.js';
+import { joinAddedMembers, prepareAddedMembers } from './members/join.js';
+import { observeLiveMembers, rejectSplitCluster } from './members/live.js';
 import { checkTlsFilesBeforeStart } from './start-files.js';
 
 export interface StartupResult {
   /** The members that this call started, and that run. */
   readonly started: readonly StartedMember[];
+  /** The members that were added to the plan, and have joined. */
+  readonly joined: readonly string[];
   /** Unavailable members; the others are a majority. */
   readonly faults: readonly MemberFault[];
   /** The members that were restarted for changed settings, addresses or CA certificates. */
@@ -48,9 +53,25 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
         hint: [{ command: ['recover'] }],
       });
     await updatePathsAfterDirMove(plan, dir);
-    return await startAndWait(options, await planWithCurrentAddresses(plan, dir));
+    const workspace = openWorkspace(options, plan);
+    const added = options.newCluster === true ? [] : await findAddedMembers(workspace);
+    const existing = withoutMembers(workspace, added).plan;
+    const result = await startAndWait({ ...options, plan: existing }, await planWithCurrentAddresses(existing, dir));
+    if (options.leaving !== undefined) return result;
+    // The cluster accepts no new member while one is down.
+    if (result.faults.length > 0) return { ...result, faults: [...result.faults, ...added.map(notJoined)] };
+    rejectSplitCluster(await observeLiveMembers(workspace));
+    await prepareAddedMembers(workspace, added);
+    await joinAddedMembers(workspace, added);
+    return { ...result, joined: added.map(({ name }) => name) };
   });
 }
+
+const notJoined = ({ name }: Member): MemberFault => ({
+  name,
+  why: 'it joins once all other members run',
+  next: command('apply --live'),
+});
 
 /** All members bootstrap the new cluster, including those that joined the previous one later. */
 const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
@@ -83,6 +104,7 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
       faults: target.leaving === undefined ? await withStoppedMembers(plan, dir, found) : found,
       restarted: restarted.map(nameOf),
       pending,
+      joined: [],
     };
   } catch (error) {
     await stopMembers(dir, [...driver.started.keys()]);

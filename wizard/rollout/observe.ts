@@ -21,13 +21,17 @@ const settleTimeoutMs = 30_000;
 const pollMs = 250;
 
 /** A `catch` handler that maps an unresponsive member to undefined. */
-function unanswered(error: unknown): undefined {
+export function unanswered(error: unknown): undefined {
   if (error instanceof ClusterError && error.code !== 'cancelled') return undefined;
   throw error;
 }
 
 /** Undefined unless it serves. */
-async function statusOf(client: EtcdClient, member: Member, signal: AbortSignal): Promise<MemberStatus | undefined> {
+export async function servingStatus(
+  client: EtcdClient,
+  member: Member,
+  signal: AbortSignal,
+): Promise<MemberStatus | undefined> {
   if (!(await acceptsConnections(member))) return undefined;
   const status = await client.status(clientUrl(member), { signal, timeoutMs: responseTimeoutMs }).catch(unanswered);
   return status?.leader === 0n ? undefined : status;
@@ -58,7 +62,7 @@ export async function observeCluster(
   const { plan, dir, signal } = workspace;
   const ask = (members: readonly Member[]) =>
     withRootClient({ ...plan, members }, dir, (client) =>
-      Promise.all(members.map((member) => statusOf(client, member, signal))),
+      Promise.all(members.map((member) => servingStatus(client, member, signal))),
     );
   const statuses = await ask(addresses);
   // A learner does not list the members, and a member that was just removed has an old list.
@@ -77,6 +81,7 @@ export async function observeCluster(
     isServing: status !== undefined,
     isLeader: isLeader(status),
   });
+  const isRestore = facts.some(({ hasRestoredData }) => hasRestoredData);
   const planned = plan.members.map((member, at): ObservedMember => {
     const entry = entryOf(member);
     // A replaced member may briefly keep responding at the same address.
@@ -84,12 +89,12 @@ export async function observeCluster(
     return {
       ...describe(member.name, entry, status),
       ...(isJoining(live, member) && status === undefined && { role: 'joining' }),
+      ...(live.length > 0 && entry === undefined && !isRestore && { role: 'absent' }),
       hasOtherPeerUrl: entry !== undefined && !entry.peerUrls.includes(peerUrl(member)),
       host: facts.find((each) => each.member === member)?.host,
     };
   });
   // Members that the plan lacks count for the quorum too. A restored cluster will not have them.
-  const isRestore = facts.some(({ hasRestoredData }) => hasRestoredData);
   const unplanned = isRestore ? [] : live.filter((entry) => !plan.members.some((member) => entryOf(member) === entry));
   const others = unplanned.map(async (entry): Promise<ObservedMember> => {
     const urls = entry.clientUrls.filter((url) => url.startsWith('https:')).map((url) => new URL(url));

@@ -19,6 +19,8 @@ export interface DesiredState {
   readonly members: readonly DesiredMember[];
   /** Forces a restart of unchanged members, attributed to this scope. */
   readonly restart: ChangeScope | undefined;
+  /** Replaces the member list in the settings of a member that joins. */
+  readonly initialCluster?: string | undefined;
   /** Whether Quorate has never started a member of this cluster. */
   readonly isNewCluster: boolean;
   /** Whether members that are not changed have to be healthy too. */
@@ -27,8 +29,8 @@ export interface DesiredState {
 
 export interface ObservedMember {
   readonly name: string;
-  /** `joining`: it was added as a learner, and has never run. */
-  readonly role: 'voter' | 'learner' | 'joining';
+  /** `joining`: it was added as a learner, and has never run. `absent`: the running cluster does not list it. */
+  readonly role: 'voter' | 'learner' | 'joining' | 'absent';
   /** Whether it answers and knows the leader. */
   readonly isServing: boolean;
   readonly isLeader: boolean;
@@ -144,12 +146,17 @@ export function planFileUpdate(members: readonly MemberFacts[], files: 'all' | '
 }
 
 /** Installs a member that has never run there. All its files and its first release are part of that one change. */
-function planInstallation(member: Candidate, allowed: ReadonlySet<ChangeScope>, foundsCluster: boolean): Work {
+function planInstallation(
+  member: Candidate,
+  { initialCluster }: DesiredState,
+  allowed: ReadonlySet<ChangeScope>,
+  foundsCluster: boolean,
+): Work {
   const { host, role, joins, restoresData } = member;
   const scope = role === 'joining' ? 'membership' : 'settings';
   const keepsRelease = host.isInstalled && host.release !== undefined && !allowed.has('version');
   const { stage, switchTo } = keepsRelease ? { stage: [], switchTo: [] } : releaseSteps(member, scope);
-  const step = (kind: 'archive-data' | 'set-new-cluster' | 'start' | 'take-over' | 'verify'): RolloutStep =>
+  const step = (kind: 'archive-data' | 'set-new-cluster' | 'take-over' | 'verify'): RolloutStep =>
     stepOf(member, scope, { kind });
   // An adopted member keeps its release and its files until it is restarted.
   const early = host.isForeign ? stage : [...stage, ...switchTo, ...upload(member, scope, host.changes)];
@@ -159,21 +166,19 @@ function planInstallation(member: Candidate, allowed: ReadonlySet<ChangeScope>, 
         // With the data of the member that it replaces, it could not join.
         ...when(role === 'joining' && host.hasData && !restoresData, step('archive-data')),
         ...when(foundsCluster && joins, step('set-new-cluster')),
-        step('start'),
+        stepOf(member, scope, { kind: 'start', ...(initialCluster !== undefined && { initialCluster }) }),
         step('verify'),
       ];
   if (allowed.has(scope)) return { member, early, turn, deferred: [] };
-  // A revocation still reaches a member that waits to be started.
+  return { ...planWaiting(member, allowed), deferred: defer([...early, ...turn], 'scope') };
+}
+
+/** A revocation still reaches a member that waits to be started. */
+function planWaiting(member: Candidate, allowed: ReadonlySet<ChangeScope>): Work {
+  const { isInstalled, changes } = member.host;
   const certificates =
-    host.isInstalled && allowed.has('certificates')
-      ? host.changes.filter((change) => change.scope === 'certificates')
-      : [];
-  return {
-    member,
-    early: upload(member, 'certificates', certificates),
-    turn: [],
-    deferred: defer([...early, ...turn], 'scope'),
-  };
+    isInstalled && allowed.has('certificates') ? changes.filter(({ scope }) => scope === 'certificates') : [];
+  return { member, early: upload(member, 'certificates', certificates), turn: [], deferred: [] };
 }
 
 /** Updates a member that is installed. */
@@ -311,11 +316,13 @@ export function planRollout(
   // A release has to run on every host before any member switches to it.
   const isComplete = candidates.length === desired.members.length;
   const scopes = isComplete ? allowed : new Set([...allowed].filter((scope) => scope !== 'version'));
-  const works = candidates.map((member) =>
-    !member.host.isInstalled || member.host.isForeign || member.role === 'joining'
-      ? planInstallation(member, scopes, foundsCluster)
-      : planUpdate(member, desired, scopes, foundsCluster),
-  );
+  const works = candidates.map((member) => {
+    // Members that the cluster does not list could start a second one.
+    if (member.role === 'absent') return planWaiting(member, scopes);
+    return !member.host.isInstalled || member.host.isForeign || member.role === 'joining'
+      ? planInstallation(member, desired, scopes, foundsCluster)
+      : planUpdate(member, desired, scopes, foundsCluster);
+  });
   if (candidates.some(({ restoresData }) => restoresData)) return planRestore(works, observed, allowed);
 
   const deferred = works
@@ -368,7 +375,7 @@ export function planRollout(
   const launched = new Set(phases.flat().flatMap(({ kind, member }) => (kind === 'verify' ? [member] : [])));
   const isUp = ({ name, host }: Candidate): boolean => launched.has(name) || host.isRunning;
   const learners = allowed.has('membership')
-    ? candidates.filter((member) => member.role !== 'voter' && isUp(member))
+    ? candidates.filter((member) => (member.role === 'learner' || member.role === 'joining') && isUp(member))
     : [];
   const unchanged = desired.verifiesAll
     ? candidates.filter((member) => !launched.has(member.name) && isUp(member))

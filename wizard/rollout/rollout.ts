@@ -56,6 +56,7 @@ async function planAndExecute(
       joins: member.joins === true,
     })),
     restart: request.restart,
+    initialCluster: request.initialCluster,
     isNewCluster: await driver.isNewCluster(),
     verifiesAll: isDeployment,
   };

@@ -22,6 +22,8 @@ export interface RolloutRequest {
   readonly skipsStopped?: boolean;
   /** Replaces the members' data with what `snapshot restore` has created. */
   readonly restore?: boolean;
+  /** The member list for a member that joins, if the plan has others that have not joined yet. */
+  readonly initialCluster?: string;
   /** Accepts hosts that trust another CA. */
   readonly replaceCa?: boolean;
   /** A deployment checks all hosts first, and ends only when all these members are healthy. */

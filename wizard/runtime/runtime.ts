@@ -107,6 +107,8 @@ export interface MemberLayout {
 export interface MemberDriver {
   /** Refuses settings that would have no effect. Absent if only a host can tell. @throws WizardError `plan-refused` */
   checkSettings?(dir: string): Promise<void>;
+  /** How Quorate can start members: as processes on this machine, over SSH, or not at all. */
+  readonly control: 'processes' | 'ssh' | 'none';
   /** Whether members can be restarted with a new CA even if no client can connect to them. */
   readonly restartsBlindly: boolean;
   /** How long a member may take to become healthy. */
@@ -133,6 +135,10 @@ export interface MemberDriver {
   readLog?(session: Session, member: Member, lines: number): Promise<string>;
   /** The members that are known to have no process, without asking any. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
+  /** The members of the plan that DIR knows to have run. */
+  startedMembers(dir: string): Promise<readonly string[]>;
+  /** Forgets that members of these names have run, before the names are used again. */
+  forgetMembers(dir: string, names: readonly string[]): Promise<void>;
   /** The adopted members that have not been taken over yet. */
   foreignMembers(dir: string): Promise<readonly string[]>;
   /** Why these members do not respond, as far as this machine can tell. */
@@ -168,6 +174,7 @@ export interface Runtime {
 export interface InPlaceRestore {
   folder(member: Member, dir: string): string;
   hasData(dir: string): Promise<boolean>;
+  memberHasData(member: Member, dir: string): Promise<boolean>;
   /** @throws WizardError `files-refused` */
   requireEmpty(dir: string): Promise<void>;
   /** The restored cluster has the plan's addresses, whatever the previous one had. */

@@ -21,6 +21,7 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
     },
   } satisfies Partial<MemberLayout>;
   const driver = {
+    control: 'none',
     restartsBlindly: true,
     // The kubelet may have to pull the image.
     startTimeoutMs: 180_000,
@@ -33,6 +34,8 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
     confirmChange: async () => false,
     openRollout: () => assert.fail('members that are not managed have no rollouts'),
     stoppedMembers: async () => [],
+    startedMembers: async () => [],
+    forgetMembers: async () => {},
     diagnose: async () => [],
     prepareMember: async () => {},
     stopRemoved: async () => undefined,

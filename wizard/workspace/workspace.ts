@@ -3,6 +3,7 @@ import { engineFor } from '../engine/engines.js';
 import type { Plan } from '../plan/plan.js';
 import type { Runtime } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import { previewPlanEdit } from './plan-store.js';
 import type { Session } from './session.js';
 
 /** One cluster, as an operation sees it: DIR with its plan, and the engine and runtime that follow from the plan. */
@@ -31,3 +32,7 @@ export function openWorkspace(
     runtime: runtimeFor(plan),
   };
 }
+
+/** With the plan that DIR has now, after an operation may have edited it. */
+export const reopenWorkspace = async (session: Session): Promise<Workspace> =>
+  openWorkspace(session, await previewPlanEdit(session.dir, (text) => text));

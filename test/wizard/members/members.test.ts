@@ -1,24 +1,14 @@
-import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { memberFolder } from '../../../wizard/workspace/layout.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../run/cluster.js';
 import { prepared } from '../run/prepared.js';
-
-function etcdctlOf(cluster: TestCluster) {
-  const kit = (end: string): string => cluster.at(`users/root/${end}`);
-  const tls = [`--cacert=${kit('ca.crt')}`, `--cert=${kit('root.crt')}`, `--key=${kit('root.key')}`];
-  return async (port: number | undefined, ...words: string[]): Promise<string> => {
-    const args = [`--endpoints=https://127.0.0.1:${port}`, ...tls, '--command-timeout=20s', ...words];
-    return (await promisify(execFile)('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
-  };
-}
+import { etcdctlOf } from './etcdctl.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   t.timeout(180_000);

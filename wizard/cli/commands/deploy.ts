@@ -28,7 +28,7 @@ import { withRootClient } from '../../store/client.js';
 import { verifyWrites } from '../../store/verify-writes.js';
 import { pluralize } from '../../text/shown.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
-import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { confirmChange } from '../questions/ask.js';
 import { applyWholePlan } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';
@@ -68,7 +68,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   await warnOfMissingUsers(context, plan);
   if (typeof given.script === 'string') return writeScripts(context, given, workspace, members);
   if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
-  const deployment = await deployMembers(workspace, {
+  const deployment = await deployMembers(await reopenWorkspace(workspace), {
     members,
     release: parseReleaseOptions(given),
     restart: given.restart === true,
@@ -76,7 +76,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     replaceCa,
     onlyCertificates,
     dryRun,
-    review: (rollout) => review(context, given, rollout),
+    review: (rollout, added) => review(context, given, rollout, added),
   });
   if (given.json === true) terminal.json(rolloutJson(deployment));
   const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
@@ -188,7 +188,12 @@ async function writeScripts(
 }
 
 /** Shows the steps, and asks for confirmation. */
-async function review(context: Context, given: Options<'deploy'>, rollout: PlannedRollout): Promise<void> {
+async function review(
+  context: Context,
+  given: Options<'deploy'>,
+  rollout: PlannedRollout,
+  added: readonly Member[],
+): Promise<void> {
   const { terminal } = context;
   // With --yes, progress messages name the steps.
   const say = given.yes === true && given.dryRun !== true ? terminal.detail : terminal.say;
@@ -199,9 +204,10 @@ async function review(context: Context, given: Options<'deploy'>, rollout: Plann
     say(`${member.name} (${destination}): ${state}`);
   }
   if (changes.length > 0) for (const line of rolloutLines(rollout)) say(line);
+  for (const { name, host } of added) say(`${name} (${host}): joins as a learner, then votes`);
   for (const line of deferredLines(rollout.deferred)) terminal.say(`deferred on ${line}`);
   if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');
-  if (given.dryRun === true || changes.length === 0) return;
+  if (given.dryRun === true || changes.length + added.length === 0) return;
   if (given.yes !== true && !terminal.interactive)
     throw usageError('there is no terminal to ask on, so nothing was changed', 'add --yes');
   const downgrades = given.allowDowngrade === true ? [] : describeDowngrades(rollout);

@@ -12,6 +12,8 @@ import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+import { markAddedMembers } from '../members/added.js';
 import { migratePortalKeys } from '../portal/keys.js';
 import { readPortalTarget, warnOfStrandedKits } from '../portal/stranded-kits.js';
 import { updateRoster, warnOfMissingUsers } from '../users/missing.js';
@@ -36,12 +38,13 @@ export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'k
  */
 export async function applyPlanFiles(
   session: Session,
-  plan: Plan,
+  given: Plan,
   { revoke, ...options }: FileOptions = {},
 ): Promise<readonly ApplyStep[]> {
   const { report, dir, signal, now, passphrases } = session;
   try {
     const steps = await withLock(dir, { signal }, async () => {
+      const plan = await markAddedMembers(openWorkspace(session, given));
       const contact = await readPortalTarget(plan, dir);
       await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
@@ -66,8 +69,8 @@ export async function applyPlanFiles(
     if (createsAuthority(steps)) {
       // The history of a new cluster is complete from the start.
       await openHistoryFile(dir).create();
-      if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) report.say(keyNotEncrypted());
-      if (plan.pki.authority === 'intermediate') report.say(rootAside(dir));
+      if (given.pki.key === undefined && (await passphrases.forNew()) === undefined) report.say(keyNotEncrypted());
+      if (given.pki.authority === 'intermediate') report.say(rootAside(dir));
     }
     return steps;
   } finally {

@@ -21,10 +21,15 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { requireAllMembersPlanned } from '../members/unplanned.js';
+import { findAddedMembers, withoutMembers } from '../members/added.js';
+import { joinAddedMembers, prepareAddedMembers } from '../members/join.js';
+import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../members/live.js';
+import { describeAbsentMembers, requireAllMembersPlanned } from '../members/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
 
-export interface DeployOptions extends Omit<RolloutOptions, 'driver'> {
+export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
+  /** Called before anything is changed, with the members that join afterwards. Reject to abort. */
+  readonly review?: (rollout: PlannedRollout, added: readonly Member[]) => Promise<void>;
   readonly members: readonly Member[];
   readonly release?: ReleaseOptions;
   /** Whether data that `snapshot restore` created in DIR replaces the members' own. */
@@ -42,7 +47,7 @@ export interface Deployment extends PlannedRollout {
   readonly error: WizardError | undefined;
 }
 
-/** Reconciles the hosts with DIR, and starts the members. @throws like `rollOut` */
+/** Reconciles the hosts with DIR, starts the members, and lets added ones join. @throws like `rollOut` */
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { plan, dir } = workspace;
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
@@ -52,14 +57,43 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   }
   const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : changeScopes);
   const restart = options.restart === true ? 'settings' : undefined;
-  const review = async (rollout: PlannedRollout): Promise<void> => {
-    if (!onlyCertificates) rejectPartialRestore(rollout);
-    await options.review?.(rollout);
+  const dryRun = options.dryRun === true;
+  const allAdded = restore ? [] : await findAddedMembers(workspace);
+  const isSelected = ({ name }: Member): boolean => members.some((member) => member.name === name);
+  const added = onlyCertificates ? [] : allAdded.filter(isSelected);
+  const existing = withoutMembers(workspace, allAdded);
+  const review = async (planned: PlannedRollout): Promise<void> => {
+    if (!onlyCertificates) rejectPartialRestore(planned);
+    await options.review?.(planned, added);
+    if (!dryRun) await prepareAddedMembers(workspace, added, release);
   };
-  const request = { members, scopes, release, restore, replaceCa, restart, isDeployment: !onlyCertificates } as const;
-  const rollout = await rollOut(workspace, request, { review, dryRun: options.dryRun === true });
+  const request = {
+    members: existing.plan.members.filter(isSelected),
+    scopes,
+    release,
+    restore,
+    replaceCa,
+    restart,
+    isDeployment: !onlyCertificates,
+  } as const;
+  const rollout = await rollOut(existing, request, { review, dryRun });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
-  return { ...rollout, error: incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed)) };
+  const error = incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed));
+  if (error !== undefined || dryRun || onlyCertificates) return { ...rollout, error };
+  await requireMembership(existing, request.members);
+  const all = [rollout, ...(added.length === 0 ? [] : await joinAddedMembers(workspace, added, release))];
+  return { ...rollout, phases: all.flatMap(({ phases }) => phases), facts: all.flatMap(({ facts }) => facts), error };
+}
+
+/** @throws WizardError `unhealthy` unless there is one cluster, and it has these members */
+async function requireMembership(workspace: Workspace, members: readonly Member[]): Promise<void> {
+  const live = await observeLiveMembers(workspace);
+  rejectSplitCluster(live);
+  const absent = members.filter((member) => live.list !== undefined && listEntryOf(live.list, member) === undefined);
+  if (absent.length > 0)
+    throw new WizardError('unhealthy', describeAbsentMembers(absent.map(({ name }) => name)), {
+      hint: [{ command: ['recover'] }],
+    });
 }
 
 /** Members with old data and members with restored data would form separate clusters. */

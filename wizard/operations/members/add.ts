@@ -11,7 +11,7 @@ import { withRootClient } from '../../store/client.js';
 import { addLearner, tryPromote } from '../../store/membership.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { reopenWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply/files.js';
 import { compareMemberLists, describeAbsentMembers } from './unplanned.js';
 
@@ -70,7 +70,7 @@ async function joinCluster(workspace: Workspace, member: Member, options: Member
     ? plan
     : await editPlan(dir, addMemberEdit(member));
   await applyPlanFiles(workspace, next);
-  await deployMembershipChange(openWorkspace(workspace, next), options);
+  await deployMembershipChange(await reopenWorkspace(workspace), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
   say(`${member.name} has joined the cluster as a voter`);

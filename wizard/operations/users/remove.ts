@@ -120,16 +120,10 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   };
 }
 
-/** Restarts the members, unless that would need a separate confirmation. @returns whether it did */
+/** Restarts local members. On servers that needs a separate confirmation. @returns whether it did */
 async function closeConnections(workspace: Workspace): Promise<boolean> {
-  const { plan, dir, runtime } = workspace;
-  if (
-    !(await runtime.driver.confirmChange(
-      { confirm: async () => false },
-      plan.members.map(({ name }) => name),
-    ))
-  )
-    return false;
+  const { dir, runtime } = workspace;
+  if (runtime.driver.control !== 'processes') return false;
   await resumeRestart(workspace);
   return (await runtime.driver.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
 }

@@ -79,6 +79,17 @@ export async function addDeployedMembers(dir: string, names: readonly string[]):
   await writeLineage(dir, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
 }
 
+/** Needs DIR's lock. */
+export async function forgetDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
+  const isKept = (name: string): boolean => !names.includes(name);
+  await section.update(
+    dir,
+    (known) => known && Object.fromEntries(Object.entries(known).filter(([name]) => isKept(name))),
+  );
+  const lineage = await readLineage(dir);
+  if (!lineage.members.every(isKept)) await writeLineage(dir, { ...lineage, members: lineage.members.filter(isKept) });
+}
+
 /** After all members were removed from their hosts. */
 export async function clearDeployedMembers(dir: string): Promise<void> {
   await section.write(dir, undefined);

@@ -12,7 +12,13 @@ import { crlFileName, memberTree } from '../../workspace/layout.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
 import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
 import { runsOnThisMachine } from '../ssh/this-machine.js';
-import { deployedReleases, isDeployed, pendingHostChanges } from './deployed.js';
+import {
+  deployedMembers,
+  deployedReleases,
+  forgetDeployedMembers,
+  isDeployed,
+  pendingHostChanges,
+} from './deployed.js';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
   start: command('deploy'),
@@ -38,6 +44,7 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
 });
 
 const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath']): MemberDriver => ({
+  control: 'ssh',
   restartsBlindly: true,
   startTimeoutMs: layout.startTimeoutMs,
   requireLocal() {
@@ -71,6 +78,11 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
   readLog: async (session, member, lines) =>
     (await import('./member-data.js')).readHostLog({ ...session, plan, layout }, member, lines),
   stoppedMembers: async () => [],
+  async startedMembers(dir) {
+    const deployed = await deployedMembers(dir);
+    return plan.members.map(({ name }) => name).filter((name) => deployed.has(name));
+  },
+  forgetMembers: forgetDeployedMembers,
   foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
   diagnose: async () => [],
   async prepareMember(session, member, release) {

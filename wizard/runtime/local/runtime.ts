@@ -1,14 +1,16 @@
 import { stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { listFolder } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { isAdopted } from '../../workspace/adoption.js';
 import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../workspace/layout.js';
 import { readMemberPid, requireLocalPid } from '../../workspace/pid-files.js';
+import { moveToRetired } from '../../workspace/set-aside.js';
 import { upCommandLine } from '../hints.js';
 import { settingsFile } from '../member-settings.js';
 import { checkPorts } from '../ports.js';
@@ -16,10 +18,11 @@ import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runti
 import { rejectIfCopyIsRunning } from './copies.js';
 import { DataFolder } from './data-folder.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
-import { forgetMember, knownAddress, rememberMembers } from './known-members.js';
+import { forgetMember, knownAddress, rememberMembers, wasMember } from './known-members.js';
 import { localDataFolder, localSettings } from './launch.js';
+import { dataState } from './member-data.js';
 import { diagnoseUnresponsive, readStopReason, stopReasonTexts } from './member-faults.js';
-import { readLogTail } from './member-log.js';
+import { logPath, readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
 
 const localTexts = (): RuntimeTexts => ({
@@ -67,6 +70,7 @@ function driverOf(plan: Plan): MemberDriver {
   }
 
   return {
+    control: 'processes',
     restartsBlindly: false,
     startTimeoutMs: 60_000,
     requireLocal() {},
@@ -83,6 +87,19 @@ function driverOf(plan: Plan): MemberDriver {
     openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
     stoppedMembers,
+    async startedMembers(dir) {
+      const started = await mapConcurrent(plan.members, async ({ name }) =>
+        (await wasMember(dir, name)) ? [name] : [],
+      );
+      return started.flat();
+    },
+    async forgetMembers(dir, names) {
+      for (const name of names) {
+        await forgetMember(dir, name);
+        // `wasMember` reads the log too.
+        await moveToRetired(dir, relative(dir, logPath(dir, name)), new Date());
+      }
+    },
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
     diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
     async prepareMember({ dir }, member) {
@@ -108,6 +125,7 @@ function driverOf(plan: Plan): MemberDriver {
         );
         return contents.flat().some((name) => name !== 'lost+found');
       },
+      memberHasData: async (member, dir) => (await dataState(plan, dir, member)) === 'there',
       async requireEmpty(dir) {
         for (const member of plan.members) await refuseData(localDataFolder(plan, member, dir), inDir.includes(member));
       },

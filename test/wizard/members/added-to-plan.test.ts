@@ -1,0 +1,36 @@
+import type { ExecutionContext } from 'ava';
+import { judge } from '../../judges.js';
+import { freePort } from '../../ports.js';
+import { appliedCluster } from '../run/cluster.js';
+import { etcdctlOf } from './etcdctl.js';
+
+const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {
+  t.timeout(180_000);
+  const cluster = await appliedCluster(t, { engine });
+  const etcdctl = etcdctlOf(cluster);
+  await cluster.run(['up', '-d']);
+  await etcdctl(cluster.members[0]?.clientPort, 'put', '/kept', 'yes');
+  const ports = [await freePort(), await freePort()];
+  for (const [at, port] of ports.entries()) {
+    const line = `  - { name: m${at + 2}, host: 127.0.0.1, clientPort: ${port}, peerPort: ${await freePort()} }`;
+    cluster.writePlan((text) => text.replace(/^access:/m, `${line}\naccess:`));
+  }
+
+  for (const words of commands) {
+    const { code, stderr } = await cluster.run(words.split(' '));
+    t.is(code, 0, stderr);
+  }
+
+  for (const port of ports) {
+    t.is(await etcdctl(port, 'get', '/kept', '--print-value-only'), 'yes\n');
+    t.is((await etcdctl(port, 'member', 'list')).match(/started.*false$/gm)?.length, 3);
+  }
+};
+
+const withEtcd = judge('etcd', 'etcdctl');
+withEtcd.test('up joins two members that were added to the plan of a running etcd', grows('etcd', ['apply', 'up -d']));
+withEtcd.test('up joins two members that were added while etcd was stopped', grows('etcd', ['down', 'apply', 'up -d']));
+withEtcd.test(
+  'members join the included store whichever command wrote their files',
+  grows('included', ['user add ann --role writer', 'up -d']),
+);
