@@ -43,6 +43,14 @@ export const hasPendingAccess = async (client: EtcdClient, options: AccessOption
  */
 async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: AccessOptions): Promise<boolean> {
   if (engineFor(plan).readsInitialAccess || (await client.auth.status({ signal })).enabled) return false;
+  return canEnableAuth(client, { plan, dir, signal });
+}
+
+/** Whether enabling auth is known to lock out no existing client. */
+export async function canEnableAuth(
+  client: EtcdClient,
+  { plan, dir, signal }: Pick<AccessOptions, 'plan' | 'dir' | 'signal'>,
+): Promise<boolean> {
   if (await isAdopted(dir)) return false;
   const hasApiServer = plan.access.users.some(
     ({ name, roles }) => name === apiServerUser && roles.includes(rootUserAndRole),

@@ -53,3 +53,5 @@ export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess
   await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
   return fromSaved(await history.read(dir));
 }
+
+export const readDeclaredAccess = async (dir: string): Promise<UsersAndRoles> => fromSaved(await history.read(dir));

@@ -181,3 +181,16 @@ function resumption(pid: number | undefined, left: number): string {
   const rest = left === 0 ? 'it had nothing left to do' : `continuing with ${pluralize(left, 'change')}`;
   return `${run} was interrupted; ${rest}`;
 }
+
+export const formatChangeCount = (steps: readonly ApplyStep[]): string => pluralize(steps.length, 'change');
+
+/** `41 changes: 1 CA, 20 folders, 8 certificates, 12 files` */
+export function stepSummary(steps: readonly ApplyStep[]): string {
+  const counts = new Map<string, number>();
+  for (const { artifact } of steps) {
+    const { called } = handlerOf(artifact);
+    counts.set(called, (counts.get(called) ?? 0) + 1);
+  }
+  const parts = [...counts].map(([called, count]) => pluralize(count, called));
+  return `${formatChangeCount(steps)}: ${parts.join(', ')}`;
+}

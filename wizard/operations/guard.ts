@@ -15,6 +15,8 @@ import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
 import { migrateState } from '../workspace/state.js';
+import { openWorkspace } from '../workspace/workspace.js';
+import { refuseRenamedCluster } from './apply/refusals.js';
 import { deliverBundles, readBundleState } from './deliveries/bundles.js';
 import { uploadCertificates } from './deliveries/certificates.js';
 
@@ -62,6 +64,7 @@ async function fromCurrentDir(
   };
   const guarded = (): Promise<ExitCode> =>
     runtimeFor(plan).driver.guard(options, async () => {
+      if (effects.changesDir && hosts !== 'none') await refuseRenamedCluster(openWorkspace(session, plan));
       // Stopping members has to work with damaged state, too.
       if (effects.dryRun !== true && effects.name !== 'down') {
         await migrateState(dir);

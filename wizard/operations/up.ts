@@ -24,8 +24,6 @@ import { checkTlsFilesBeforeStart } from './start-files.js';
 export interface StartupResult {
   /** The members that this call started, and that run. */
   readonly started: readonly StartedMember[];
-  /** The members that were added to the plan, and have joined. */
-  readonly joined: readonly string[];
   /** Unavailable members; the others are a majority. */
   readonly faults: readonly MemberFault[];
   /** The members that were restarted for changed settings, addresses or CA certificates. */
@@ -62,8 +60,9 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
     if (result.faults.length > 0) return { ...result, faults: [...result.faults, ...added.map(notJoined)] };
     rejectSplitCluster(await observeLiveMembers(workspace));
     await prepareAddedMembers(workspace, added);
-    await joinAddedMembers(workspace, added);
-    return { ...result, joined: added.map(({ name }) => name) };
+    const drivers = (await joinAddedMembers(workspace, added)).map(({ driver }) => driver);
+    const joined = drivers.flatMap((driver) => (driver instanceof LocalDriver ? [...driver.started.values()] : []));
+    return { ...result, started: [...result.started, ...joined] };
   });
 }
 
@@ -104,7 +103,6 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
       faults: target.leaving === undefined ? await withStoppedMembers(plan, dir, found) : found,
       restarted: restarted.map(nameOf),
       pending,
-      joined: [],
     };
   } catch (error) {
     await stopMembers(dir, [...driver.started.keys()]);

@@ -24,6 +24,8 @@ export interface RolloutRequest {
   readonly restore?: boolean;
   /** The member list for a member that joins, if the plan has others that have not joined yet. */
   readonly initialCluster?: string;
+  /** For a dry run: compares the hosts with the plan's settings, even if DIR does not have them yet. */
+  readonly usesPlannedFiles?: boolean;
   /** Accepts hosts that trust another CA. */
   readonly replaceCa?: boolean;
   /** A deployment checks all hosts first, and ends only when all these members are healthy. */

@@ -156,11 +156,18 @@ export interface MemberDriver {
   readonly inPlace?: InPlaceRestore;
   /** Whether `quorate deploy` has started members on hosts. */
   isDeployed(dir: string): Promise<boolean>;
+  /** What the cluster was installed as, according to the first of its hosts that responds. */
+  installedAs?(session: Session): Promise<ClusterIdentity | undefined>;
+  /** The `cluster.instance` that was deployed; empty for none. */
+  deployedInstance?(dir: string): Promise<string | undefined>;
   /** By member: the version that its host had when it was last reached. */
   releases?(dir: string): Promise<ReadonlyMap<string, string>>;
   /** Why a member that is known to be stopped has no process, if there is no fault. */
   stopReason?(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
 }
+
+/** The fields of `cluster` in the plan that can't be changed once it has started. */
+export type ClusterIdentity = Readonly<Partial<Record<'name' | 'engine' | 'run' | 'instance', string | undefined>>>;
 
 export type StopReason = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
 

@@ -1,66 +1,93 @@
-import { computeDrift, isDrifted, type LiveAccess, readLiveAccess } from '../../access/drift.js';
-import { updatePasswords } from '../../access/passwords.js';
 import type { ApplyStep } from '../../apply/apply.js';
-import { artifactTitle, handlerOf } from '../../artifacts/kinds.js';
-import { requireCa } from '../../artifacts/missing-ca.js';
-import { type ExitCode, exitCodes } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import type { FileOptions } from '../../operations/apply/files.js';
-import { applyPlanFiles } from '../../operations/apply/files.js';
-import { formatNames, reconcileUsersAndReport } from '../../operations/users/reconcile-report.js';
+import { artifactTitle } from '../../artifacts/kinds.js';
+import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
+import { usageError } from '../../errors/usage.js';
+import { applyChanges, planApply } from '../../operations/apply/apply.js';
+import { isAutomatic } from '../../operations/apply/change.js';
+import type { PlannedApply } from '../../operations/apply/changes.js';
+import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
+import { uploadCertificates } from '../../operations/deliveries/certificates.js';
 import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
-import { withRootClient } from '../../store/client.js';
-import { pluralize } from '../../text/shown.js';
-import type { Context, GlobalOptions } from './command.js';
-import { confirmMissingUsers } from './confirm.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+import { chooseOne, confirmChange } from '../questions/ask.js';
+import { reportError } from '../report.js';
+import { printChanges, printChangeWarnings, printManualSteps } from './changes.js';
+import type { Context } from './command.js';
+import { revocationPrompt } from './confirm.js';
 import type { Options } from './options.js';
+import { parseReleaseOptions } from './options.js';
 import { readPlan } from './plan-file.js';
 
-/** Like `applyPlanFiles`, and revokes the users who are missing from the plan. @throws WizardError `cancelled` */
-export const applyWholePlan = async (
-  context: Context,
-  plan: Plan,
-  given: GlobalOptions,
-  options: FileOptions = {},
-): Promise<readonly ApplyStep[]> =>
-  applyPlanFiles(context, plan, { ...options, revoke: await confirmMissingUsers(context, plan, given) });
-
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
-  const { terminal, dir, signal } = context;
-  const plan = await readPlan(context);
-  await requireCa(plan, dir);
-  const steps = await applyWholePlan(context, plan, given);
-  if (given.json === true) terminal.json({ dir, steps: steps.map(stepJson) });
-  terminal.done(`${dir} is up to date${steps.length === 0 ? '' : ` (${pluralize(steps.length, 'change')})`}`);
-  const runtime = runtimeFor(plan);
-  const install = runtime.texts.deliver(dir);
-  if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
-    terminal.sayOnce(`to install the changed files: ${install}`);
-  const users = await reconcileUsersAndReport(context, plan, { updatesPortal: true });
-  if (users.unknownBlocked.length > 0)
-    terminal.warn(
-      `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
-    );
-  const live = await readLiveAccess(plan, dir, signal, plan.access.users);
-  for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
-  const drift = computeDrift('unknown' in live ? live : { ...live, passwords: [] });
-  if (isDrifted(drift))
-    terminal.say(`users or roles of the running cluster differ from the plan: ${command('access apply')}`);
-  // Changes that wait for a deployment are only a warning, so that `apply && deploy` continues.
-  const isPending = users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0);
-  return isPending ? exitCodes.pending : exitCodes.done;
+  const { terminal, dir } = context;
+  const workspace = openWorkspace(context, await readPlan(context));
+  const asks = terminal.interactive && given.yes !== true;
+  const release = parseReleaseOptions(given);
+  if (given.live !== true && (!asks || given.json === true)) {
+    if (Object.values(release).some(Boolean)) throw usageError('a release is only installed with --live', 'add --live');
+    return writeFiles(context, given, workspace);
+  }
+
+  const planned = await planApply(workspace, release).catch((error: unknown) => {
+    // Writing the files may be what repairs the cluster.
+    if (given.live === true || !isAboutCluster(error)) throw error;
+    reportError(terminal, error);
+  });
+  const choice = planned === undefined ? await offerFiles() : await review(context, given, workspace.plan, planned);
+  if (choice === 'nothing') throw new WizardError('cancelled', 'cancelled: nothing was changed');
+  if (planned === undefined || choice === 'files') return writeFiles(context, given, workspace);
+
+  const left = await applyChanges(workspace, planned, release);
+  if (given.json === true) terminal.json({ dir, steps: planned.steps.map(stepJson), changes: planned.changes, left });
+  printManualSteps(terminal, left);
+  if (left.length > 0) return exitCodes.pending;
+  terminal.done(`${workspace.plan.cluster.name} matches its plan`);
+  return exitCodes.done;
 }
 
-/** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */
-async function setPasswords(
+const isAboutCluster = (error: unknown): boolean =>
+  error instanceof WizardError && ['unhealthy', 'host-unfit', 'engine-missing', 'files-refused'].includes(error.code);
+
+const offerFiles = async (): Promise<string> => ((await confirmChange('Only write the files?')) ? 'files' : 'nothing');
+
+const choices = [
+  { value: 'everything', label: 'Yes', description: 'changes the running cluster, and verifies it' },
+  { value: 'files', label: 'Only write the files', description: 'a later apply does the rest' },
+  { value: 'nothing', label: 'No', description: 'changes nothing' },
+];
+
+/** Lists the changes, and asks which to make. */
+async function review(
+  { terminal }: Context,
+  given: Options<'apply'>,
   plan: Plan,
-  dir: string,
-  live: LiveAccess,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  if ('unknown' in live || live.passwords.length === 0) return [];
-  return withRootClient(plan, dir, ({ auth }) => updatePasswords(auth, live.passwords, dir, signal));
+  planned: PlannedApply,
+): Promise<string> {
+  const { changes, unknown } = planned;
+  if (given.json !== true) printChanges(terminal, plan, planned);
+  printChangeWarnings(terminal, changes);
+  for (const { message } of unknown) terminal.warn(message);
+  if (given.yes === true || (!changes.some(isAutomatic) && unknown.length === 0)) return 'everything';
+  if (!terminal.interactive)
+    throw usageError('there is no terminal to ask on, so nothing was changed', [
+      { command: ['apply', '--live', '--yes'] },
+    ]);
+  // Enter alone does not lock a client out.
+  const locksOut = changes.some(({ warning }) => warning !== undefined);
+  return chooseOne('Apply these changes?', locksOut ? choices.toReversed() : choices);
+}
+
+async function writeFiles(context: Context, given: Options<'apply'>, workspace: Workspace): Promise<ExitCode> {
+  const { steps, isPortalOutdated } = await applyFilesOnly(workspace, {
+    reviewRevocations: revocationPrompt(context, given),
+  });
+  if (given.json === true) context.terminal.json({ dir: context.dir, steps: steps.map(stepJson) });
+  // Other pending changes are only reported, so that `apply && deploy` continues.
+  if (isPortalOutdated) return exitCodes.pending;
+  await uploadCertificates(workspace, workspace.plan);
+  await reportChangesNotInEffect(workspace);
+  return exitCodes.done;
 }
 
 /** A step for --json. */
@@ -79,17 +106,4 @@ export function formatApplySteps(steps: readonly ApplyStep[]): string[] {
     const reason = because === '' ? '' : ` (${because})`;
     return `${action.padEnd(8)} ${artifact.path.padEnd(width)}  ${artifactTitle(artifact)}${reason}`;
   });
-}
-
-export const formatChangeCount = (steps: readonly ApplyStep[]): string => pluralize(steps.length, 'change');
-
-/** `41 changes: 1 CA, 20 folders, 8 certificates, 12 files` */
-export function stepSummary(steps: readonly ApplyStep[]): string {
-  const counts = new Map<string, number>();
-  for (const { artifact } of steps) {
-    const { called } = handlerOf(artifact);
-    counts.set(called, (counts.get(called) ?? 0) + 1);
-  }
-  const parts = [...counts].map(([called, count]) => pluralize(count, called));
-  return `${formatChangeCount(steps)}: ${parts.join(', ')}`;
 }

@@ -53,20 +53,30 @@ const catalogue = {
   }),
   plan: defineCommand({
     summary: 'show what apply would change, without changing it; exit code 2 if there are changes',
-    options: { ...jsonOption, '--offline': "don't ask the running cluster for its users and roles" },
+    options: {
+      '--live': 'also inspect the hosts; exit code 2 unless the running cluster matches the plan, 1 if that is unknown',
+      '--offline': "don't ask the running cluster",
+      ...releaseOptions,
+      ...jsonOption,
+    },
     examples: {
-      'quorate plan': 'changes to files and to users and roles of the running cluster',
-      'quorate plan --json | jq .steps': 'machine-readable output',
+      'quorate plan': 'after an edit of DIR/quorate.yaml',
+      'quorate plan --live --json | jq .changes': 'machine-readable output',
     },
   }),
   apply: defineCommand({
-    summary: 'generate the files that DIR/quorate.yaml describes: certificates, units, manifests, client kits',
+    summary: 'make the cluster match DIR/quorate.yaml: files, members, settings, users and roles',
     options: {
+      '--live': 'in scripts: change the running cluster too; exit code 2 if something is left to you',
       '-y, --yes':
-        'revoke users who were deleted from the plan without asking, and create a CA key without a passphrase',
+        'do not ask, even to revoke deleted users or for a CA passphrase; without --live, only write the files',
+      ...releaseOptions,
       ...jsonOption,
     },
-    examples: { 'quorate apply': 'applies what quorate plan shows; safe to repeat' },
+    examples: {
+      'quorate apply': 'at a terminal: lists the changes, asks, and makes them; safe to repeat',
+      'quorate apply --live --yes': 'the same without questions',
+    },
     changesDir: true,
   }),
   up: defineCommand({

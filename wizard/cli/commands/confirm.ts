@@ -1,8 +1,6 @@
-import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { formatNames } from '../../operations/users/reconcile-report.js';
-import type { Plan } from '../../plan/plan.js';
 import { confirmChange } from '../questions/ask.js';
 import type { Context, GlobalOptions } from './command.js';
 
@@ -22,18 +20,10 @@ export async function requireConfirmation(
   if (!(await confirmChange(question))) throw new WizardError('cancelled', `cancelled: ${unchanged}`);
 }
 
-/** Asks only at a terminal, because scripts run `apply` without `--yes`. @returns their names @throws WizardError `cancelled` */
-export async function confirmMissingUsers(
-  context: Context,
-  plan: Plan,
-  given: GlobalOptions,
-): Promise<readonly string[]> {
-  const names = await usersMissingFromPlan(plan, context.dir, context.now());
-  if (names.length > 0 && context.terminal.interactive)
-    await requireConfirmation(
-      context,
-      given,
-      `The plan no longer has ${formatNames(names)}. Revoke their certificates? This can't be undone.`,
-    );
-  return names;
-}
+/** Asks only at a terminal, because scripts run `apply` without `--yes`. */
+export const revocationPrompt =
+  (context: Context, given: GlobalOptions) =>
+  async (names: readonly string[]): Promise<void> => {
+    const question = `The plan no longer has ${formatNames(names)}. Revoke their certificates? This can't be undone.`;
+    if (context.terminal.interactive) await requireConfirmation(context, given, question);
+  };

@@ -1,46 +1,33 @@
 import { resolve } from 'node:path';
-import { isPortalRunning } from '../../access/records/synchronize.js';
-import { computePendingSteps } from '../../apply/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { applyPlanFiles } from '../../operations/apply/files.js';
-import { printPendingHostChanges } from '../../operations/deliveries/certificates.js';
+import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
+import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
 import {
-  deploy as deployMembers,
   describeDowngrades,
   removeFromHosts,
   selectMembersByName,
   writeInstallers,
 } from '../../operations/deploy/deploy.js';
-import { importOtherCaRevocations } from '../../operations/deploy/recover.js';
-import { portalPlacementAdvice } from '../../operations/portal/placement.js';
-import { startPortalOnHost, warnOfPortalError } from '../../operations/portal/start.js';
-import { warnOfMissingUsers } from '../../operations/users/missing.js';
-import { printPendingAccess } from '../../operations/users/pending-access.js';
-import { reconcileUsersAndReport } from '../../operations/users/reconcile-report.js';
-import type { Member, Plan } from '../../plan/plan.js';
+import type { Member } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
-import { withRootClient } from '../../store/client.js';
-import { verifyWrites } from '../../store/verify-writes.js';
 import { pluralize } from '../../text/shown.js';
-import { adoptedMembers } from '../../workspace/adoption.js';
-import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { confirmChange } from '../questions/ask.js';
-import { applyWholePlan } from './apply.js';
-import { bootstrapAuth } from './bootstrap.js';
+import { authOptions } from './bootstrap.js';
 import type { Context } from './command.js';
-import { requireConfirmation } from './confirm.js';
+import { requireConfirmation, revocationPrompt } from './confirm.js';
 import { deployRecoverCommand } from './deploy-recover.js';
 import { type Options, parseReleaseOptions } from './options.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 
 export async function deployCommand(context: Context, given: Options<'deploy'>): Promise<void> {
-  const { terminal, dir, now } = context;
+  const { terminal, dir } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   // For an etcd that kubeadm manages, `deploy` supports only a restore.
@@ -54,64 +41,24 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   refuseMixtures(given, members.length === plan.members.length);
   if (given.recover === true) return deployRecoverCommand(context, given, plan);
   if (given.remove === true) return remove(context, given, workspace, members);
-  const [dryRun, replaceCa, onlyCertificates] = [
-    given.dryRun === true,
-    given.replaceCa === true,
-    given.certificates === true,
-  ];
-  if (!dryRun && !onlyCertificates)
-    await (given.restore === true ? applyPlanFiles(context, plan) : applyWholePlan(context, plan, given));
-  else if (!onlyCertificates && (await computePendingSteps(plan, dir, now())).length > 0)
-    throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
-      hint: `${command('apply')} writes them`,
-    });
-  await warnOfMissingUsers(context, plan);
-  if (typeof given.script === 'string') return writeScripts(context, given, workspace, members);
-  if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
-  const deployment = await deployMembers(await reopenWorkspace(workspace), {
+  const options: DeployPlanOptions = {
     members,
     release: parseReleaseOptions(given),
     restart: given.restart === true,
     restore: given.restore === true,
-    replaceCa,
-    onlyCertificates,
-    dryRun,
+    replaceCa: given.replaceCa === true,
+    onlyCertificates: given.certificates === true,
+    dryRun: given.dryRun === true,
+    keepAccess: given.keepAccess === true,
+    auth: authOptions(context, plan, { yes: given.yes }),
+    reviewRevocations: revocationPrompt(context, given),
     review: (rollout, added) => review(context, given, rollout, added),
-  });
-  if (given.json === true) terminal.json(rolloutJson(deployment));
-  const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
-  if (dryRun && !onlyCertificates && (await workspace.runtime.driver.isManaged(dir)))
-    await printPendingAccess(context, plan);
-  if (!dryRun && !onlyCertificates) {
-    // Without the missing hosts there may be no quorum; their error is the one to report.
-    await conclude(context, given, plan, changed).catch((error: unknown) => Promise.reject(deployment.error ?? error));
-  }
-  if (!dryRun) await printPendingHostChanges(context, plan);
-  if (deployment.error !== undefined) throw deployment.error;
-}
-
-/** Applies users and roles, and verifies the result. */
-async function conclude(
-  context: Context,
-  given: Options<'deploy'>,
-  plan: Plan,
-  members: readonly Member[],
-): Promise<void> {
-  const { terminal, dir, signal } = context;
-  const names = members.map(({ name }) => name);
-  terminal.done(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
-  if (await staysWithoutAuth(context, plan)) {
-    await reconcileUsersAndReport(context, plan);
-    terminal.say(authStaysOff());
-  } else await bootstrapAuth(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
-  await verifyWrites(plan, { dir, signal, progress: terminal.progress });
-  terminal.done('verified: a key was written, read and deleted');
-  if (names.includes(plan.portal?.member ?? ''))
-    await startPortalOnHost(context, plan).catch(warnOfPortalError(context));
-  const advice = await portalPlacementAdvice(plan);
-  if (advice !== undefined && !(await isPortalRunning(plan, context))) terminal.warn(advice);
-  if (given.replaceCa === true)
-    terminal.say(`the hosts trust only the CA in ${dir}: send clients of the other CA their new kits from users/`);
+    onDeployed(deployment) {
+      if (given.json === true) terminal.json(rolloutJson(deployment));
+    },
+  };
+  if (given.script === undefined) return deployPlan(workspace, options);
+  return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members);
 }
 
 function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
@@ -136,15 +83,6 @@ function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
     );
   if (isGiven('remove') && isGiven('dryRun'))
     throw usageError('--remove has no dry run', 'without --yes it asks first');
-}
-
-const authStaysOff = (): string =>
-  `auth is off, as it was: ${command('bootstrap')} enables it; from then on, only clients whose certificates name a user have access`;
-
-/** Clients of an adopted cluster may have no etcd user, so enabling auth could lock them out. */
-async function staysWithoutAuth({ dir, signal }: Context, plan: Plan): Promise<boolean> {
-  if ((await adoptedMembers(dir)) === undefined) return false;
-  return !(await withRootClient(plan, dir, (client) => client.auth.status({ signal }))).enabled;
 }
 
 /** `--remove` */

@@ -3,13 +3,21 @@ import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { type ApplyStep, computePendingChanges } from '../../apply/apply.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { usageError } from '../../errors/usage.js';
+import type { Change } from '../../operations/apply/change.js';
+import { isAutomatic } from '../../operations/apply/change.js';
+import { describeNotInEffect, listChanges } from '../../operations/apply/changes.js';
 import { pluralize, quoteIfNeeded } from '../../text/shown.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { openWorkspace } from '../../workspace/workspace.js';
 import type { Style } from '../layout.js';
 import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
+import { printChanges, printChangeWarnings, printManualSteps } from './changes.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
+import { parseReleaseOptions } from './options.js';
 import { readPlan } from './plan-file.js';
 
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
@@ -25,24 +33,76 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
   }
 }
 
-export async function planCommand(context: Context, { json, offline }: Options<'plan'>): Promise<ExitCode> {
-  const { terminal, dir, now, signal } = context;
-  const wanted = await readPlan(context);
+export async function planCommand(context: Context, given: Options<'plan'>): Promise<ExitCode> {
+  if (given.live === true && given.offline === true)
+    throw usageError('--live asks the running cluster', 'omit --offline');
+  const workspace = openWorkspace(context, await readPlan(context));
+  return (given.live === true ? compareWithCluster : compareWithFiles)(context.terminal, workspace, given);
+}
+
+const applyLine = ({ interactive }: Terminal): string =>
+  interactive ? command('apply') : command('apply --live --yes');
+
+async function compareWithCluster(terminal: Terminal, workspace: Workspace, given: Options<'plan'>): Promise<ExitCode> {
+  const { plan, dir } = workspace;
+  const planned = await listChanges(workspace, { depth: 'full', release: parseReleaseOptions(given) });
+  const { changes, unknown, steps } = planned;
+  if (given.json === true)
+    terminal.json({ dir, steps: steps.map(stepJson), changes, unknown: unknown.map(({ message }) => message) });
+  else printChanges(terminal, plan, planned);
+  printChangeWarnings(terminal, changes);
+  printManualSteps(terminal, changes);
+  if (unknown[0] !== undefined) throw unknown[0];
+  if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
+  if (changes.length > 0) return exitCodes.pending;
+  terminal.done(`${plan.cluster.name} matches its plan`);
+  return exitCodes.done;
+}
+
+/** Without `--live`, only files, users and roles decide the exit code. */
+async function compareWithFiles(
+  terminal: Terminal,
+  workspace: Workspace,
+  { json, offline }: Options<'plan'>,
+): Promise<ExitCode> {
+  const { plan, dir, now, signal } = workspace;
   const [{ steps, kept }, revocations, drift] = await Promise.all([
-    computePendingChanges(wanted, dir, now()),
-    usersMissingFromPlan(wanted, dir, now()),
-    offline === true ? undefined : detectAccessDrift(wanted, dir, signal),
+    computePendingChanges(plan, dir, now()),
+    usersMissingFromPlan(plan, dir, now()),
+    offline === true ? undefined : detectAccessDrift(plan, dir, signal),
   ]);
-  if (json === true) terminal.json({ dir, steps: steps.map(stepJson), kept, revocations, access: drift ?? null });
+  const planned = drift && (await listChanges(workspace, { depth: 'quick' }, steps));
+  const changes = planned?.changes ?? [];
+  const count = steps.length + revocations.length;
+  const code = count > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
+  // A terminal gets the list that `apply` shows, and the files with --verbose.
+  const showsList = json !== true && terminal.isBrief && changes.length > 0;
+  if (json === true)
+    terminal.json({ dir, steps: steps.map(stepJson), kept, revocations, access: drift ?? null, changes });
+  else if (planned !== undefined && showsList) printChanges(terminal, plan, planned);
   else {
     showSteps(terminal, steps);
     for (const name of revocations)
       terminal.result(`revoke   all certificates of ${quoteIfNeeded(name)}, permanently (not in the plan)`);
     showDrift(terminal, drift);
   }
-  const changes = steps.length + revocations.length;
-  if (changes > 0)
-    terminal.say(`${pluralize(changes, 'change')}, ${kept} up to date; ${command('apply')} makes the changes`);
-  else terminal.say(`${dir} is up to date`);
-  return changes > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
+  printChangeWarnings(terminal, changes);
+  printManualSteps(terminal, changes);
+  if (changes.some(({ outcome }) => outcome === 'refused')) return code;
+  if (!showsList) summarize(terminal, dir, { count, kept }, changes);
+  else if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
+  return code;
+}
+
+function summarize(
+  terminal: Terminal,
+  dir: string,
+  { count, kept }: Record<'count' | 'kept', number>,
+  changes: readonly Change[],
+): void {
+  if (count > 0)
+    terminal.say(`${pluralize(count, 'change')}, ${kept} up to date; ${command('apply')} makes the changes`);
+  else terminal.say(`no file in ${dir} needs a change`);
+  const pending = changes.filter((change) => isAutomatic(change) && change.kind !== 'files');
+  if (pending.length > 0) terminal.say(describeNotInEffect(pending));
 }

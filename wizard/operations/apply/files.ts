@@ -17,6 +17,7 @@ import { markAddedMembers } from '../members/added.js';
 import { migratePortalKeys } from '../portal/keys.js';
 import { readPortalTarget, warnOfStrandedKits } from '../portal/stranded-kits.js';
 import { updateRoster, warnOfMissingUsers } from '../users/missing.js';
+import { recordSettingsChanges } from './members/manual.js';
 
 const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
 
@@ -30,6 +31,8 @@ export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
 export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>> {
   /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
   readonly revoke?: readonly string[];
+  /** Whether a later phase deletes those users from the store. */
+  readonly deletesUsers?: boolean;
 }
 
 /**
@@ -39,7 +42,7 @@ export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'k
 export async function applyPlanFiles(
   session: Session,
   given: Plan,
-  { revoke, ...options }: FileOptions = {},
+  { revoke, deletesUsers, ...options }: FileOptions = {},
 ): Promise<readonly ApplyStep[]> {
   const { report, dir, signal, now, passphrases } = session;
   try {
@@ -49,7 +52,7 @@ export async function applyPlanFiles(
       await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
       if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
-      await updateRoster(session, plan, revoke ?? options.users ?? []);
+      await updateRoster(session, plan, revoke ?? options.users ?? [], deletesUsers);
       await warnOfMissingUsers(session, plan);
       const taken = await applyArtifacts({
         plan,
@@ -62,6 +65,7 @@ export async function applyPlanFiles(
         say: report.say,
         progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
+      await recordSettingsChanges(openWorkspace(session, plan), taken);
       await recordDeclaredAccess(dir, plan.access);
       await warnOfStrandedKits(session, plan, contact);
       return taken;

@@ -5,16 +5,27 @@ import type { PendingChange } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../text/shown.js';
 import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
 
+/** The prompts of the commands in which the user has declined an upload, so that they ask only once. */
+const declined = new WeakSet<Session['confirm']>();
+
+async function mayUpload(workspace: Workspace, names: readonly string[]): Promise<boolean> {
+  if (declined.has(workspace.confirm)) return false;
+  const isAgreed = await workspace.runtime.driver.confirmChange(workspace, names);
+  if (!isAgreed) declined.add(workspace.confirm);
+  return isAgreed;
+}
+
 /** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
 export async function uploadCertificates(session: Session, plan: Plan): Promise<void> {
   const workspace = openWorkspace(session, plan);
   const names = membersWith(await workspace.runtime.driver.pendingChanges(session.dir), 'certificates');
-  if (names.length > 0 && (await workspace.runtime.driver.confirmChange(workspace, names))) {
+  if (names.length > 0 && (await mayUpload(workspace, names))) {
     const { deliverChanges } = await import('../../rollout/deliver.js');
     const uploads =
       (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
@@ -29,7 +40,7 @@ export async function printPendingHostChanges({ report, dir }: Session, plan: Pl
   const pending = await runtimeFor(plan).driver.pendingChanges(dir);
   const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
   if (certificates.length > 0)
-    report.warn(
+    report.warnOnce(
       `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`,
     );
   if (settings.length > 0) report.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);

@@ -75,6 +75,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
     replaceCa,
     restart,
     isDeployment: !onlyCertificates,
+    usesPlannedFiles: dryRun && !onlyCertificates,
   } as const;
   const rollout = await rollOut(existing, request, { review, dryRun });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);

@@ -5,13 +5,18 @@ import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../rollout/rollout.js';
-import type { ChangeScope } from '../../runtime/driver.js';
+import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
 import { withRootClient } from '../../store/client.js';
 import { addLearner, initialClusterFor, promoteLearner } from '../../store/membership.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import { withoutMembers } from './added.js';
 import { listEntryOf, observeLiveMembers } from './live.js';
+
+export interface Join extends PlannedRollout {
+  /** The driver that has started the member. */
+  readonly driver: RolloutDriver;
+}
 
 /** Checks their hosts and ports before the cluster changes. @throws WizardError `port-in-use`, `host-failed`, `host-unfit` */
 export async function prepareAddedMembers(
@@ -31,12 +36,12 @@ export async function joinAddedMembers(
   workspace: Workspace,
   added: readonly Member[],
   release: ReleaseOptions = {},
-): Promise<readonly PlannedRollout[]> {
+): Promise<readonly Join[]> {
   const { list = [] } = await observeLiveMembers(workspace);
   // etcd allows one learner at a time, so one that an interrupted command has left comes first.
   const learners = workspace.plan.members.filter((member) => listEntryOf(list, member)?.learner === true);
   const queue = [...learners, ...added.filter(({ name }) => !learners.some((learner) => learner.name === name))];
-  const rollouts: PlannedRollout[] = [];
+  const rollouts: Join[] = [];
   for (const [at, member] of queue.entries())
     rollouts.push(await joinOne(withoutMembers(workspace, queue.slice(at + 1)), { ...member, joins: true }, release));
   // Each has started with the member list of its time.
@@ -44,7 +49,7 @@ export async function joinAddedMembers(
   return rollouts;
 }
 
-async function joinOne(workspace: Workspace, member: Member, release: ReleaseOptions): Promise<PlannedRollout> {
+async function joinOne(workspace: Workspace, member: Member, release: ReleaseOptions): Promise<Join> {
   const { plan, dir, signal, report } = workspace;
   const initialCluster = await withRootClient(withoutMembers(workspace, [member]).plan, dir, async (client) => {
     await addLearner(client, member, workspace);
@@ -53,11 +58,13 @@ async function joinOne(workspace: Workspace, member: Member, release: ReleaseOpt
   const members = plan.members.map((each) => (each.name === member.name ? member : each));
   const scopes = new Set<ChangeScope>(['certificates', 'settings', 'membership']);
   const request = { members: [member], scopes, release, initialCluster };
-  const rollout = await rollOut(openWorkspace(workspace, { ...plan, members }), request);
+  const joining = openWorkspace(workspace, { ...plan, members });
+  const driver = await joining.runtime.driver.openRollout(joining, request);
+  const rollout = await rollOut(joining, request, { driver });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
   const error = incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed));
   if (error !== undefined) throw error;
   await withRootClient(plan, dir, (client) => promoteLearner(client, member, workspace));
   report.done(`${member.name} has joined the cluster as a voter`);
-  return rollout;
+  return { ...rollout, driver };
 }

@@ -95,3 +95,8 @@ export async function startBackgroundPortal(plan: Plan, place: Place): Promise<v
     await log.close();
   }
 }
+
+export async function isBackgroundPortalAlive(dir: string): Promise<boolean> {
+  const record = await readRecord(dir);
+  return record !== undefined && mayBeAlive(record);
+}

@@ -26,11 +26,16 @@ export async function requireNoMissingUsers({ dir, now }: Session, plan: Plan): 
 }
 
 /** Revokes the missing users among `names`, and records the plan's users. Needs DIR's lock. */
-export async function updateRoster(session: Session, plan: Plan, names: readonly string[]): Promise<void> {
+export async function updateRoster(
+  session: Session,
+  plan: Plan,
+  names: readonly string[],
+  fromStore = false,
+): Promise<void> {
   const job = userJob(session, plan);
-  const revoked = await revokeUsersDeletedFromPlan(job, names);
+  const revoked = await revokeUsersDeletedFromPlan(job, names, fromStore);
   await recordPlannedUsers(job);
   if (revoked === undefined) return;
   await printRevokedUsers(session, plan, revoked, 'not in the plan any more');
-  session.report.say(`to delete them from the store too: ${command('access apply --prune')}`);
+  if (!fromStore) session.report.say(`to delete them from the store too: ${command('access apply --prune')}`);
 }

@@ -180,9 +180,10 @@ export async function recordPlannedUsers({ plan, dir, now }: UserJob): Promise<v
 export async function revokeUsersDeletedFromPlan(
   job: UserJob,
   among: readonly string[],
+  fromStore = false,
 ): Promise<RevokedUsers | undefined> {
   const names = (await usersMissingFromPlan(job.plan, job.dir, job.now)).filter((name) => among.includes(name));
-  return names.length === 0 ? undefined : revokeUsers(job, names, false);
+  return names.length === 0 ? undefined : revokeUsers(job, names, fromStore);
 }
 
 /**

@@ -18,7 +18,7 @@ import { deployedReleases } from './deployed.js';
 import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
-import { type FileContents, hostFiles } from './tree.js';
+import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
 
 /** A reachable host with its desired state. */
 export interface DeployTarget extends HostWithFacts {
@@ -112,7 +112,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
   const usesRestored = restore === true || (await pathExists(join(dir, replacingDataMarker)));
   const compare = async ({ host, facts }: HostWithFacts): Promise<DeployTarget> => {
     const { member } = host;
-    const files = await hostFiles(context, member);
+    const files = await (request.usesPlannedFiles === true ? plannedHostFiles : hostFiles)(context, member);
     const present = presentAddress(member, facts);
     const isMoved = present !== member;
     const isInstalled = facts.installation?.state === 'installed';

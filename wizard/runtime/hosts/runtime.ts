@@ -13,6 +13,7 @@ import { type HostLayout, hostCrlPath } from '../host-layout.js';
 import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
 import { runsOnThisMachine } from '../ssh/this-machine.js';
 import {
+  deployedInstanceSuffix,
   deployedMembers,
   deployedReleases,
   forgetDeployedMembers,
@@ -95,6 +96,12 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
   },
   isDeployed,
+  async installedAs(session) {
+    const { hosts } = await (await import('./generations.js')).identifyHosts({ ...session, plan, layout }, false);
+    const found = hosts.find(({ installation }) => installation?.state === 'installed')?.installation;
+    return found && { name: found.cluster, engine: found.engine, run: found.run };
+  },
+  deployedInstance: async (dir) => (await deployedInstanceSuffix(dir))?.slice(1),
   releases: deployedReleases,
 });
 

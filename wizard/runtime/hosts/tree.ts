@@ -44,3 +44,12 @@ export async function hostFiles({ dir, layout }: DeploymentContext, member: Memb
   );
   return new Map(files.map(([path, content]) => [layout.hostPath(path.slice(1)), content]));
 }
+
+/** Like `hostFiles`, with the settings, units or manifest as the next apply will write them. */
+export async function plannedHostFiles(context: DeploymentContext, member: Member): Promise<FileContents> {
+  const { layout } = context;
+  const files = new Map(await hostFiles(context, member));
+  for (const { path, content } of layout.files(member))
+    files.set(layout.hostPath(relative(memberTree(member.name), path)), Buffer.from(content));
+  return files;
+}

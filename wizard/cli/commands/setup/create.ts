@@ -7,13 +7,16 @@ import { computePendingSteps } from '../../../apply/apply.js';
 import { fitPlanToCa } from '../../../certificates/ca.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
+import { applyWholePlan } from '../../../operations/apply/scoped/files.js';
 import type { Plan } from '../../../plan/plan.js';
 import { printPlan } from '../../../plan/print.js';
 import { planFile } from '../../../workspace/layout.js';
 import { withLock } from '../../../workspace/lock.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
 import { warnIfNodeOutdated } from '../../node-release.js';
-import { applyWholePlan, formatApplySteps } from '../apply.js';
+import { formatApplySteps } from '../apply.js';
 import type { Context } from '../command.js';
+import { revocationPrompt } from '../confirm.js';
 import { findPlan } from '../plan-file.js';
 
 /** @param answers what it differs from */
@@ -54,7 +57,10 @@ export async function writeFolder(
     const fitted = await fitPlanToCa(dir, chosen);
     if (found === undefined) await writeNewFile(join(dir, planFile), printPlan(fitted), publicMode);
     else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
-    await applyWholePlan(context, found ?? fitted, { yes: !asks }, { passwords });
+    await applyWholePlan(openWorkspace(context, found ?? fitted), {
+      passwords,
+      reviewRevocations: revocationPrompt(context, { yes: !asks }),
+    });
     return found ?? fitted;
   });
   terminal.done(isNew ? `created ${dir}` : `${dir} is up to date`);

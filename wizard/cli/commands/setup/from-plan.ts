@@ -2,10 +2,11 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { computePendingSteps } from '../../../apply/apply.js';
+import { computePendingSteps, stepSummary } from '../../../apply/apply.js';
 import { fitPlanToCa } from '../../../certificates/ca.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { createsAuthority } from '../../../operations/apply/files.js';
+import { startLocalCluster } from '../../../operations/apply/scoped/up.js';
 import { printPendingAccess } from '../../../operations/users/pending-access.js';
 import { defaultPlan, type Plan } from '../../../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../../../runtime/ports.js';
@@ -15,11 +16,9 @@ import { confirm } from '../../questions/ask.js';
 import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../../questions/last-steps.js';
 import { summarizePlan } from '../../questions/summary.js';
 import { printPlanFinding } from '../../report.js';
-import { stepSummary } from '../apply.js';
 import type { Context } from '../command.js';
 import { exampleCommandLines, suggestUpkeep } from '../next-lines.js';
 import type { Options } from '../options.js';
-import { startLocalCluster } from '../up.js';
 import { readAnswersFile } from './answers-file.js';
 import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
 import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';

@@ -29,7 +29,7 @@ export function printInstallInstructions({ terminal, dir }: Context, plan: Plan,
 const suggestInvitation = ({ terminal }: Context): void => terminal.next('invite a colleague', command('invite NAME'));
 
 export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
-  const { startLocalCluster } = await import('../up.js');
+  const { startLocalCluster } = await import('../../../operations/apply/scoped/up.js');
   const started = await startLocalCluster(plan, context);
   await printConnectionSettings(context, plan);
   suggestInvitation(context);

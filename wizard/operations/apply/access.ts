@@ -1,0 +1,141 @@
+// The third phase of an apply: users, roles and auth.
+
+import type { EtcdClient } from '#cluster';
+import { canEnableAuth } from '../../access/at-start.js';
+import { bootstrapUsersAndRoles } from '../../access/bootstrap.js';
+import { desiredAccess } from '../../access/desired/desired.js';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { planFacts } from '../../access/desired/facts.js';
+import { abandonedRoles } from '../../access/desired/roles.js';
+import { openDirSite } from '../../access/dir-site.js';
+import { readLiveAccess } from '../../access/drift.js';
+import { readDeclaredAccess } from '../../access/ever-declared.js';
+import { addPasswordChanges } from '../../access/passwords.js';
+import type { AccessChange } from '../../access/plan-access.js';
+import { planAccess } from '../../access/plan-access.js';
+import { applyAccess, deleteUser } from '../../access/reconcile.js';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
+import type { AccessStep } from '../../access/steps.js';
+import { applyAccessChange, planAccessChange } from '../../access/sync.js';
+import { verifyAccess } from '../../access/verify.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { deliverChanges } from '../../rollout/deliver.js';
+import { withRootClient } from '../../store/client.js';
+import { quoteIfNeeded } from '../../text/shown.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import type { LiveMembers } from '../members/live.js';
+import { observeLiveMembers, reachablePlan } from '../members/live.js';
+import { validUserCertificates } from '../users/certificates.js';
+import { userJob } from '../users/reconcile-report.js';
+import { revokeUsers } from '../users/revoke.js';
+import type { Change } from './change.js';
+import { automaticChange, manualChange } from './change.js';
+import type { ChangeList, ListOptions } from './members/phase.js';
+
+interface Deleted {
+  readonly users: readonly string[];
+  readonly roles: readonly string[];
+}
+
+/**
+ * The users and roles of the store whose entries were deleted from the plan. Those that were created by other means
+ * stay, and so do a user who was given access again, and a role that a remaining user holds.
+ */
+async function findDeleted({ plan, dir, now }: Workspace, facts: AccessFacts): Promise<Deleted> {
+  const { target, users: resolved } = desiredAccess(facts, { level: 'exact' });
+  const everDeclared = await readDeclaredAccess(dir);
+  const unowned = resolved.filter(
+    ({ name, claim }) => claim === undefined && facts.store.users.has(name) && everDeclared.users.has(name),
+  );
+  const revoked = unowned.filter(({ removal }) => removal !== undefined).map(({ name }) => name);
+  const stillRevoked =
+    revoked.length === 0
+      ? []
+      : await withDirLedger({ dir }, (ledger) =>
+          revoked.filter((name) => validUserCertificates(ledger, { name, plan }, now()).length === 0),
+        );
+  const users = [...new Set([...(await usersMissingFromPlan(plan, dir, now())), ...stillRevoked])];
+  const remaining = new Map([...target.users].filter(([name]) => !users.includes(name)));
+  return { users, roles: abandonedRoles({ ...facts, plan: planFacts(plan.access, everDeclared) }, remaining) };
+}
+
+function describeAccessChange({ kind, name, action, because, diff }: AccessChange): Change {
+  const effect = diff.map((line) => line.replace(/^\+/, 'gains').replace(/^-/, 'loses')).join(', ') || because;
+  return automaticChange(kind, action === 'create' ? 'add' : 'change', `${kind} ${quoteIfNeeded(name)}`, effect);
+}
+
+const userRemoval = (name: string): Change => ({
+  ...automaticChange('user', 'remove', `user ${quoteIfNeeded(name)}`, 'is deleted'),
+  warning: `all certificates of ${quoteIfNeeded(name)} are revoked, which locks out their kit and can't be undone`,
+});
+
+async function authChange(workspace: Workspace, reachable: Plan): Promise<Change> {
+  const isSafe = await withRootClient(reachable, workspace.dir, (client) => canEnableAuth(client, workspace));
+  if (isSafe) return automaticChange('auth', 'add', 'auth', 'is enabled');
+  return manualChange('auth', 'auth', 'is disabled, and enabling it may lock out clients', command('bootstrap'));
+}
+
+export async function listAccessChanges(
+  workspace: Workspace,
+  live: LiveMembers,
+  { depth }: ListOptions,
+): Promise<ChangeList> {
+  const { plan, dir, signal, now } = workspace;
+  const reachable = reachablePlan(plan, live);
+  const access = await readLiveAccess(reachable, dir, signal, depth === 'full' ? plan.access.users : []);
+  if ('unknown' in access) {
+    const error = new WizardError('not-running', `users and roles were not compared: ${access.unknown}`, {
+      hint: [{ command: ['doctor'] }],
+    });
+    return { changes: (await usersMissingFromPlan(plan, dir, now())).map(userRemoval), unknown: [error] };
+  }
+  const differences = addPasswordChanges(planAccess(access.facts).changes, access.passwords);
+  const { users, roles } = await findDeleted(workspace, access.facts);
+  const changes = [
+    ...differences.filter(({ action }) => action !== 'keep').map(describeAccessChange),
+    ...users.map(userRemoval),
+    ...roles.map((name) => automaticChange('role', 'remove', `role ${quoteIfNeeded(name)}`, 'is deleted')),
+    ...(access.authIsOn ? [] : [await authChange(workspace, reachable)]),
+  ];
+  return { changes, unknown: [] };
+}
+
+/** Revokes what the store grants beyond the plan, and deletes what was deleted from the plan. */
+async function removeSurplusAccess(workspace: Workspace, client: EtcdClient): Promise<void> {
+  const { plan, dir, signal, now } = workspace;
+  const site = await openDirSite(client, { plan, dir, signal, now: now(), copies: 'store' });
+  const facts = await applyAccessChange(site, await planAccessChange(site, { level: 'exact' }));
+  const { users, roles } = await findDeleted(workspace, facts);
+  // The removal is recorded first, so that it outlasts an interruption and a restore.
+  const unrecorded = users.filter((name) => facts.removals?.get(name)?.fromStore !== true);
+  if (unrecorded.length > 0) {
+    await revokeUsers(userJob(workspace, plan), unrecorded, true);
+    await deliverChanges(workspace, ['certificates']);
+  }
+  for (const name of users) await deleteUser(client.auth, name, signal);
+  const steps = roles.map((role): AccessStep => ({ does: 'delete-role', role }));
+  await applyAccess({
+    auth: client.auth,
+    phases: [[steps]],
+    passwordOf: async () => undefined,
+    progress: () => {},
+    signal,
+  });
+}
+
+/** Gives the store exactly the plan's users and roles, and enables auth where that is safe. Skips a cluster that is down. */
+export async function applyAccessPhase(workspace: Workspace): Promise<void> {
+  const { plan, dir, signal, report } = workspace;
+  const reachable = reachablePlan(plan, await observeLiveMembers(workspace));
+  if (reachable.members.length === 0) return;
+  report.progress('applying users and roles');
+  await withRootClient(reachable, dir, async (client) => {
+    const enablesAuth = (await client.auth.status({ signal })).enabled || (await canEnableAuth(client, workspace));
+    await bootstrapUsersAndRoles(client, plan, dir, signal, { enablesAuth, announce: report.detail });
+    await removeSurplusAccess(workspace, client);
+    if (enablesAuth) await verifyAccess(client, reachable, dir, signal);
+  });
+}

@@ -1,0 +1,96 @@
+// Makes the running cluster match the plan. `scoped.ts` has the commands that run only some of these phases.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
+import { requireCa } from '../../artifacts/missing-ca.js';
+import { WizardError } from '../../errors/errors.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { reopenWorkspace } from '../../workspace/workspace.js';
+import { prepareAddedMembers } from '../members/join.js';
+import { rejectSplitCluster } from '../members/live.js';
+import { printPendingAccess } from '../users/pending-access.js';
+import { reconcileUsersAndReport } from '../users/reconcile-report.js';
+import { applyAccessPhase } from './access.js';
+import type { Change } from './change.js';
+import { isAutomatic, summarizeChanges } from './change.js';
+import type { PlannedApply } from './changes.js';
+import { listChanges } from './changes.js';
+import { applyPlanFiles } from './files.js';
+import { memberPhaseOf } from './members/phases.js';
+import { applyPortalPhase } from './portal.js';
+import { throwRefusals } from './refusals.js';
+
+/** An election after the last restart may still be going on. */
+const settleTimeoutMs = 15_000;
+const settlePollMs = 250;
+
+/** Lists what `applyChanges` would do. @throws WizardError `plan-refused`, and like `listChanges` */
+export async function planApply(workspace: Workspace, release: ReleaseOptions = {}): Promise<PlannedApply> {
+  await requireCa(workspace.plan, workspace.dir);
+  const planned = await listChanges(workspace, { depth: 'full', release });
+  throwRefusals(planned.changes);
+  return planned;
+}
+
+/**
+ * Makes the automatic changes. Each phase observes what is left to do, so a repeated call continues. Needs DIR's lock.
+ * @returns the changes that are left to the user
+ * @throws WizardError `unverified` if the cluster still differs afterwards, and what the phases throw
+ */
+export async function applyChanges(
+  before: Workspace,
+  planned: PlannedApply,
+  release: ReleaseOptions = {},
+): Promise<readonly Change[]> {
+  if (!planned.changes.some(isAutomatic) && planned.unknown.length === 0) {
+    await reconcileUsersAndReport(before, before.plan);
+    return planned.changes;
+  }
+  const members = await memberPhaseOf(before, planned.live);
+
+  await prepareAddedMembers(before, planned.added, release);
+  const workspace = await applyFilePhase(before);
+  const incomplete = await members.apply(workspace, release);
+  // Revocations have to take effect even while a member is down.
+  await applyAccessPhase(workspace).catch((error: unknown) => Promise.reject(incomplete ?? error));
+  if (incomplete !== undefined) throw incomplete;
+  await applyPortalPhase(workspace);
+  await reconcileUsersAndReport(workspace, workspace.plan);
+  return verifyApplied(workspace, planned);
+}
+
+async function applyFilePhase(workspace: Workspace): Promise<Workspace> {
+  const { plan, dir, now } = workspace;
+  await applyPlanFiles(workspace, plan, { revoke: await usersMissingFromPlan(plan, dir, now()), deletesUsers: true });
+  return reopenWorkspace(workspace);
+}
+
+async function listUntilSettled(workspace: Workspace): Promise<PlannedApply> {
+  const deadline = performance.now() + settleTimeoutMs;
+  for (;;) {
+    const after = await listChanges(workspace, { depth: 'quick' }, []);
+    if (after.unknown.length === 0 || after.changes.length > 0 || performance.now() > deadline) return after;
+    await delay(settlePollMs, undefined, { signal: workspace.signal });
+  }
+}
+
+/** Observes the cluster again. @returns the changes that are left to the user */
+async function verifyApplied(workspace: Workspace, planned: PlannedApply): Promise<readonly Change[]> {
+  workspace.progress('verifying');
+  const { changes, unknown, live } = await listUntilSettled(workspace);
+  rejectSplitCluster(live);
+  // Whether a host has received a copied file can't always be observed.
+  const manual = [...planned.changes, ...changes].filter((change) => !isAutomatic(change));
+  const left = [...new Map(manual.map((change) => [change.subject, change])).values()];
+  // What depends on members that the user has to update can't be verified yet.
+  if (left.some(({ kind }) => kind === 'member')) return left;
+  if (unknown[0] !== undefined) throw unknown[0];
+  const missing = changes.filter(isAutomatic);
+  if (missing.length > 0)
+    throw new WizardError('unverified', `these changes have not taken effect: ${summarizeChanges(missing)}`, {
+      hint: [{ command: ['doctor'] }],
+    });
+  await printPendingAccess(workspace, workspace.plan);
+  return left;
+}

@@ -1,0 +1,123 @@
+// What differs between the plan and the running cluster. `plan`, `apply`, `status` and the library all show this list.
+
+import { basename } from 'node:path';
+import type { ApplyStep } from '../../apply/apply.js';
+import { computePendingSteps, stepSummary } from '../../apply/apply.js';
+import { artifactTitle } from '../../artifacts/kinds.js';
+import { requirePeerDomainKept } from '../../artifacts/members.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import type { Member } from '../../plan/plan.js';
+import { memberFiles } from '../../workspace/layout.js';
+import { isReplacingData } from '../../workspace/staged-data.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { findAddedMembers } from '../members/added.js';
+import type { LiveMembers } from '../members/live.js';
+import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../members/live.js';
+import { listAccessChanges } from './access.js';
+import type { Change } from './change.js';
+import { automaticChange, isAutomatic, refusedChange, summarizeChanges } from './change.js';
+import { findLockouts } from './lockouts.js';
+import type { ChangeList, ListOptions } from './members/phase.js';
+import { memberPhaseOf } from './members/phases.js';
+import { listPortalChanges } from './portal.js';
+import { findMissingMembers, findRefusedEdits } from './refusals.js';
+
+export interface PlannedApply extends ChangeList {
+  readonly live: LiveMembers;
+  /** The members that have to join. */
+  readonly added: readonly Member[];
+  /** The files of DIR that are not written yet. */
+  readonly steps: readonly ApplyStep[];
+}
+
+/** Members' certificates are named, because the members serve them without a restart. */
+function describeFiles({ dir }: Workspace, steps: readonly ApplyStep[]): Change[] {
+  if (steps.length === 0) return [];
+  const reissued = steps.filter(
+    ({ action, artifact }) => action === 'replace' && basename(artifact.path) === memberFiles.serverCertificate,
+  );
+  return [
+    automaticChange('files', 'change', `files in ${basename(dir)}`, stepSummary(steps)),
+    ...reissued.map(({ artifact, because }) =>
+      automaticChange('files', 'change', artifactTitle(artifact), `is reissued: ${because}`),
+    ),
+  ];
+}
+
+/** What an interrupted or failed change of the member list has left. */
+function findMembershipChanges({ plan }: Workspace, { list }: LiveMembers, added: readonly Member[]): Change[] {
+  if (list === undefined) return [];
+  return plan.members
+    .filter((member) => !added.includes(member))
+    .flatMap((member) => {
+      const subject = `member ${member.name}`;
+      const entry = listEntryOf(list, member);
+      if (entry === undefined)
+        return [refusedChange(subject, 'has run before, but is no longer in the cluster', command('recover'))];
+      return entry.learner ? [automaticChange('member', 'change', subject, 'is promoted to a voter')] : [];
+    });
+}
+
+/**
+ * Changes nothing. If an edit is refused, the other changes are not listed.
+ * @param steps the pending files, if the caller knows them
+ * @throws WizardError if the files can't be compared; at depth `full` also if hosts or ports fail their checks
+ */
+export async function listChanges(
+  workspace: Workspace,
+  options: ListOptions,
+  steps?: readonly ApplyStep[],
+): Promise<PlannedApply> {
+  const { plan, dir, now, runtime } = workspace;
+  const live = await observeLiveMembers(workspace);
+  const refused = [...(await findRefusedEdits(workspace, live)), ...(await findMissingMembers(workspace, live))];
+  if (refused.length > 0) return { changes: refused, unknown: [], live, added: [], steps: [] };
+  if (options.depth === 'full') await checkApplicable(workspace, live);
+
+  const observed = {
+    live,
+    added: await findAddedMembers(workspace, live),
+    steps: steps ?? (await computePendingSteps(plan, dir, now())),
+  };
+  const phase = await memberPhaseOf(workspace, live);
+  const [members, access] = await Promise.all([
+    phase.list(workspace, { ...observed, ...options }),
+    listAccessChanges(workspace, live, options),
+  ]);
+  const changes = [
+    ...describeFiles(workspace, observed.steps),
+    ...((await runtime.driver.isManaged(dir)) ? findMembershipChanges(workspace, live, observed.added) : []),
+    ...members.changes,
+    ...(observed.steps.length + members.changes.length > 0 ? await findLockouts(workspace, live) : []),
+    ...access.changes,
+    ...(options.depth === 'full' ? await listPortalChanges(workspace) : []),
+  ];
+  // Members that are about to be started explain why the store does not respond.
+  const isExplained = live.list === undefined && members.changes.some(isAutomatic);
+  const silent = members.changes.length === 0 ? findSilentMembers(workspace, live) : [];
+  return { ...observed, changes, unknown: [...members.unknown, ...silent, ...(isExplained ? [] : access.unknown)] };
+}
+
+/** A broken cluster is for `quorate recover`. @throws WizardError `unhealthy`, `plan-refused`, `plan-differs` */
+async function checkApplicable({ plan, dir, runtime }: Workspace, live: LiveMembers): Promise<void> {
+  rejectSplitCluster(live);
+  if (await isReplacingData(dir))
+    throw new WizardError('unhealthy', 'a restore was interrupted', { hint: [{ command: ['recover'] }] });
+  await requirePeerDomainKept(plan, dir);
+  await runtime.driver.checkSettings?.(dir);
+}
+
+function findSilentMembers({ plan }: Workspace, { serving }: LiveMembers): WizardError[] {
+  const silent = plan.members.filter(({ name }) => !serving.some(({ member }) => member.name === name));
+  if (silent.length === 0) return [];
+  const names = silent.map(({ name }) => name).join(', ');
+  return [
+    new WizardError('unhealthy', `members do not respond, or have no leader: ${names}`, {
+      hint: [{ command: ['doctor'] }],
+    }),
+  ];
+}
+
+export const describeNotInEffect = (changes: readonly Change[]): string =>
+  `not in effect yet: ${summarizeChanges(changes)}. To apply everything: ${command('apply --live')}`;

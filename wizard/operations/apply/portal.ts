@@ -1,0 +1,58 @@
+// The fourth phase of an apply: the portal.
+
+import { join } from 'node:path';
+import { isPortalRunning } from '../../access/records/synchronize.js';
+import type { PortalSettings } from '../../plan/plan.js';
+import { portalUrl } from '../../plan/plan.js';
+import { resolveHost } from '../../runtime/ssh/survey.js';
+import { isOwnHost } from '../../runtime/ssh/this-machine.js';
+import { portalFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import {
+  hadBackgroundPortal,
+  isBackgroundPortalAlive,
+  startBackgroundPortal,
+  stopBackgroundPortal,
+} from '../portal/background.js';
+import { portalPlacementAdvice } from '../portal/placement.js';
+import { startPortalOnHost } from '../portal/start.js';
+import { readPortalTarget } from '../portal/stranded-kits.js';
+import type { Change } from './change.js';
+import { automaticChange, manualChange } from './change.js';
+
+/** Whether Quorate can start it: beside a member that it has installed, or on this machine. */
+async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {
+  if (member !== undefined) return runtime.driver.isDeployed(dir);
+  return (await hadBackgroundPortal(dir)) || (await resolveHost(host)).some(isOwnHost);
+}
+
+const hasSurplusPortal = async ({ plan: { portal }, dir }: Workspace): Promise<boolean> =>
+  (portal === undefined || portal.member !== undefined) && isBackgroundPortalAlive(dir);
+
+export async function listPortalChanges(workspace: Workspace): Promise<readonly Change[]> {
+  const { plan, dir } = workspace;
+  const { portal } = plan;
+  const stop = (await hasSurplusPortal(workspace))
+    ? [automaticChange('portal', 'remove', 'portal on this machine', 'is stopped')]
+    : [];
+  if (portal === undefined) return stop;
+  const url = portalUrl(portal);
+  const before = (await readPortalTarget(plan, dir))?.url ?? url;
+  if (before === url && (await isPortalRunning(plan, workspace))) return stop;
+  const start = automaticChange('portal', 'add', 'portal', `is started at ${url}`);
+  const warning = `existing kits renew at ${before}, and will be locked out unless that still reaches the portal`;
+  if (portal.member !== undefined || (await controlsPortal(workspace, portal)))
+    return [...stop, { ...start, ...(before !== url && { warning }) }];
+  const hint =
+    (await portalPlacementAdvice(plan)) ?? `copy ${join(dir, portalFolder())} to its machine, and start it there`;
+  return [manualChange('portal', 'portal', `does not respond at ${url}`, hint)];
+}
+
+/** Its files are in place already. @throws WizardError `not-running`, `host-failed` */
+export async function applyPortalPhase(workspace: Workspace): Promise<void> {
+  const { plan, dir } = workspace;
+  if (await hasSurplusPortal(workspace)) await stopBackgroundPortal(dir);
+  if (plan.portal === undefined || !(await controlsPortal(workspace, plan.portal))) return;
+  if (plan.portal.member === undefined) await startBackgroundPortal(plan, workspace);
+  else await startPortalOnHost(workspace, plan);
+}

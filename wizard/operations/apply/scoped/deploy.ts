@@ -1,0 +1,102 @@
+// `quorate deploy`: all phases for members on hosts. Users and roles that the plan lacks are kept.
+
+import { isPortalRunning } from '../../../access/records/synchronize.js';
+import { computePendingSteps } from '../../../apply/apply.js';
+import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
+import type { Member, Plan } from '../../../plan/plan.js';
+import { withRootClient } from '../../../store/client.js';
+import { verifyWrites } from '../../../store/verify-writes.js';
+import { adoptedMembers } from '../../../workspace/adoption.js';
+import type { Session } from '../../../workspace/session.js';
+import type { Workspace } from '../../../workspace/workspace.js';
+import { reopenWorkspace } from '../../../workspace/workspace.js';
+import { printPendingHostChanges } from '../../deliveries/certificates.js';
+import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
+import { deploy } from '../../deploy/deploy.js';
+import { importOtherCaRevocations } from '../../deploy/recover.js';
+import { portalPlacementAdvice } from '../../portal/placement.js';
+import { startPortalOnHost, warnOfPortalError } from '../../portal/start.js';
+import { warnOfMissingUsers } from '../../users/missing.js';
+import { printPendingAccess } from '../../users/pending-access.js';
+import { reconcileUsersAndReport } from '../../users/reconcile-report.js';
+import { applyPlanFiles } from '../files.js';
+import type { AuthOptions } from './bootstrap.js';
+import { bootstrapAuth } from './bootstrap.js';
+import type { WholePlanOptions } from './files.js';
+import { applyWholePlan } from './files.js';
+
+type DeployFileOptions = WholePlanOptions & Pick<DeployOptions, 'dryRun' | 'restore' | 'onlyCertificates'>;
+
+export interface DeployPlanOptions extends DeployOptions, WholePlanOptions {
+  readonly auth: AuthOptions;
+  /** Only reports how users and roles differ. */
+  readonly keepAccess: boolean;
+  /** Called when the members are done, before users and roles. */
+  readonly onDeployed: (deployment: Deployment) => void;
+}
+
+/** Makes DIR ready to be deployed. @returns the workspace afterwards @throws WizardError `plan-differs` in a dry run */
+export async function writeFilesToDeploy(workspace: Workspace, options: DeployFileOptions): Promise<Workspace> {
+  if (options.onlyCertificates !== true) await writeFiles(workspace, options);
+  await warnOfMissingUsers(workspace, workspace.plan);
+  return reopenWorkspace(workspace);
+}
+
+async function writeFiles(
+  workspace: Workspace,
+  { dryRun, restore, reviewRevocations }: DeployFileOptions,
+): Promise<void> {
+  const { plan, dir, now } = workspace;
+  if (dryRun !== true)
+    await (restore === true ? applyPlanFiles(workspace, plan) : applyWholePlan(workspace, { reviewRevocations }));
+  else if ((await computePendingSteps(plan, dir, now())).length > 0)
+    throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
+      hint: `${command('apply')} writes them`,
+    });
+}
+
+export async function deployPlan(before: Workspace, options: DeployPlanOptions): Promise<void> {
+  const { dryRun = false, onlyCertificates = false, replaceCa = false } = options;
+  const workspace = await writeFilesToDeploy(before, options);
+  const { plan, dir, runtime } = workspace;
+  if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
+  const deployment = await deploy(workspace, options);
+  options.onDeployed(deployment);
+  const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
+  if (dryRun && !onlyCertificates && (await runtime.driver.isManaged(dir))) await printPendingAccess(workspace, plan);
+  // Without the missing hosts there may be no quorum; their error is the one to report.
+  if (!dryRun && !onlyCertificates)
+    await conclude(workspace, options, changed).catch((error: unknown) => Promise.reject(deployment.error ?? error));
+  if (!dryRun) await printPendingHostChanges(workspace, plan);
+  if (deployment.error !== undefined) throw deployment.error;
+}
+
+/** Applies users and roles, and verifies the result. */
+async function conclude(workspace: Workspace, options: DeployPlanOptions, members: readonly Member[]): Promise<void> {
+  const { plan, report, dir, signal } = workspace;
+  const names = members.map(({ name }) => name);
+  report.done(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
+  if (await staysWithoutAuth(workspace, plan)) {
+    await reconcileUsersAndReport(workspace, plan);
+    report.say(authStaysOff());
+  } else if (options.keepAccess) await printPendingAccess(workspace, plan);
+  else await bootstrapAuth(workspace, options.auth);
+  await verifyWrites(plan, { dir, signal, progress: report.progress });
+  report.done('verified: a key was written, read and deleted');
+  if (names.includes(plan.portal?.member ?? ''))
+    await startPortalOnHost(workspace, plan).catch(warnOfPortalError(workspace));
+  const advice = await portalPlacementAdvice(plan);
+  if (advice !== undefined && !(await isPortalRunning(plan, workspace))) report.warn(advice);
+  if (options.replaceCa === true)
+    report.say(`the hosts trust only the CA in ${dir}: send clients of the other CA their new kits from users/`);
+}
+
+const authStaysOff = (): string =>
+  `auth is off, as it was: ${command('bootstrap')} enables it; from then on, only clients whose certificates name a user have access`;
+
+/** Clients of an adopted cluster may have no etcd user, so enabling auth could lock them out. */
+async function staysWithoutAuth({ dir, signal }: Session, plan: Plan): Promise<boolean> {
+  if ((await adoptedMembers(dir)) === undefined) return false;
+  return !(await withRootClient(plan, dir, (client) => client.auth.status({ signal }))).enabled;
+}

@@ -1,0 +1,93 @@
+// `quorate apply` in scripts: writes the files and sets passwords, and leaves settings, members and roles pending.
+
+import { ClusterError } from '#cluster';
+import type { LiveAccess } from '../../../access/drift.js';
+import { readLiveAccess } from '../../../access/drift.js';
+import { updatePasswords } from '../../../access/passwords.js';
+import { usersMissingFromPlan } from '../../../access/records/roster.js';
+import type { ApplyStep } from '../../../apply/apply.js';
+import { formatChangeCount } from '../../../apply/apply.js';
+import { requireCa } from '../../../artifacts/missing-ca.js';
+import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
+import type { Plan } from '../../../plan/plan.js';
+import { withRootClient } from '../../../store/client.js';
+import type { Session } from '../../../workspace/session.js';
+import type { Workspace } from '../../../workspace/workspace.js';
+import { reopenWorkspace } from '../../../workspace/workspace.js';
+import { observeLiveMembers } from '../../members/live.js';
+import { formatNames, reconcileUsersAndReport } from '../../users/reconcile-report.js';
+import { describeNotInEffect, listChanges } from '../changes.js';
+import type { FileOptions } from '../files.js';
+import { applyPlanFiles } from '../files.js';
+import { findLockouts } from '../lockouts.js';
+import { findRefusedEdits, throwRefusals } from '../refusals.js';
+
+export interface WholePlanOptions extends Pick<FileOptions, 'passwords'> {
+  /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
+  readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
+}
+
+/** Like `applyPlanFiles`, and revokes the users who are missing from the plan. @throws WizardError `plan-refused` */
+export async function applyWholePlan(
+  workspace: Workspace,
+  { reviewRevocations, ...options }: WholePlanOptions,
+): Promise<readonly ApplyStep[]> {
+  const { plan, dir, now, report, runtime } = workspace;
+  throwRefusals(await findRefusedEdits(workspace));
+  if ((await runtime.driver.startedMembers(dir)).length > 0)
+    for (const { warning = '' } of await findLockouts(workspace, await observeLiveMembers(workspace)))
+      report.warnOnce(warning);
+  const revoke = await usersMissingFromPlan(plan, dir, now());
+  if (revoke.length > 0) await reviewRevocations(revoke);
+  return applyPlanFiles(workspace, plan, { ...options, revoke });
+}
+
+export interface FilesResult {
+  readonly steps: readonly ApplyStep[];
+  /** Whether the portal could not be given changed roles of groups, and will undo them. */
+  readonly isPortalOutdated: boolean;
+}
+
+export async function applyFilesOnly(workspace: Workspace, options: WholePlanOptions): Promise<FilesResult> {
+  const { plan, dir, signal, runtime, report } = workspace;
+  await requireCa(plan, dir);
+  const steps = await applyWholePlan(workspace, options);
+  report.done(steps.length === 0 ? `no file in ${dir} needs a change` : `made ${formatChangeCount(steps)} in ${dir}`);
+  const install = runtime.texts.deliver(dir);
+  if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
+    report.sayOnce(`to install the changed files: ${install}`);
+  const users = await reconcileUsersAndReport(workspace, plan, { updatesPortal: true });
+  if (users.unknownBlocked.length > 0)
+    report.warn(
+      `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
+    );
+  const live = await readLiveAccess(plan, dir, signal, plan.access.users);
+  for (const line of await setPasswords(plan, dir, live, signal)) report.say(line);
+  return {
+    steps,
+    isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0),
+  };
+}
+
+/** Ends a command that runs only some phases. A failure to observe the cluster does not change its result. */
+export async function reportChangesNotInEffect(session: Session): Promise<void> {
+  try {
+    const { changes } = await listChanges(await reopenWorkspace(session), { depth: 'quick' }, []);
+    if (changes.length > 0) session.say(describeNotInEffect(changes));
+  } catch (error) {
+    if (session.signal.aborted || !(error instanceof WizardError || error instanceof ClusterError)) throw error;
+    session.report.warn(`the running cluster was not compared with the plan: ${error.message}`);
+  }
+}
+
+/** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */
+async function setPasswords(
+  plan: Plan,
+  dir: string,
+  live: LiveAccess,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if ('unknown' in live || live.passwords.length === 0) return [];
+  return withRootClient(plan, dir, ({ auth }) => updatePasswords(auth, live.passwords, dir, signal));
+}

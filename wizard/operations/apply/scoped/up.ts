@@ -1,0 +1,70 @@
+// `quorate up`: the phases for local members and for access, on the files that DIR has.
+
+import type { Plan } from '../../../plan/plan.js';
+import type { StartedMember } from '../../../runtime/local/member-process.js';
+import type { MemberFault } from '../../../runtime/runtime.js';
+import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
+import type { Session } from '../../../workspace/session.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
+import { resumePortal } from '../../portal/start.js';
+import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
+import { startCluster } from '../../up.js';
+import { warnOfMissingUsers } from '../../users/missing.js';
+import { printPendingAccess } from '../../users/pending-access.js';
+import { reconcileUsersAndReport } from '../../users/reconcile-report.js';
+import { findRefusedEdits, throwRefusals } from '../refusals.js';
+
+/**
+ * Starts the members on this machine, which keep running, and reports broken ones.
+ * @returns those that it started, once a majority is healthy
+ */
+export async function startLocalCluster(
+  plan: Plan,
+  session: Session,
+  newCluster = false,
+): Promise<readonly StartedMember[]> {
+  const { report, dir, signal, say } = session;
+  throwRefusals(await findRefusedEdits(openWorkspace(session, plan)));
+  const { started, faults, restarted, pending } = await startCluster({
+    ...session,
+    plan,
+    newCluster,
+    appliesAccess: true,
+  });
+  if (faults.length === 0) report.done(summary(plan, started, faults));
+  else report.say(summary(plan, started, faults));
+  const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
+  if (exposure !== undefined) say(exposure);
+  if (restarted.length > 0) report.say(`restarted with their present settings: ${restarted.join(', ')}`);
+  for (const line of pending) report.warn(`deferred on ${line}`);
+  for (const { name, why, next } of faults) {
+    report.warn(`member ${name} is unavailable: ${why}`);
+    report.hint(next);
+  }
+  try {
+    await resumePortal(plan, session);
+    await reconcileUsersAndReport(session, plan);
+    await printPendingAccess(session, plan);
+    await warnOfUnfinishedRecovery(session, plan);
+    await warnOfMissingUsers(session, plan);
+  } catch (error) {
+    // After Ctrl-C the caller still needs the members, to stop them.
+    if (!signal.aborted) throw error;
+  }
+  return started;
+}
+
+function summary(
+  { cluster, members }: Plan,
+  started: readonly StartedMember[],
+  faults: readonly MemberFault[],
+): string {
+  const names = started.map(({ name }) => name).join(', ');
+  if (faults.length > 0) {
+    const serving = `${cluster.name} is running with ${members.length - faults.length} of ${members.length} members`;
+    return started.length === 0 ? serving : `${serving}: started ${names}`;
+  }
+  return started.length === 0
+    ? `all ${members.length} members of ${cluster.name} are running already`
+    : `${cluster.name} is healthy: started ${names}`;
+}
