@@ -58,6 +58,7 @@ const layersByFolder = {
   ],
   wizard: [
     ['cli', 'index'],
+    ['library'],
     ['portal'],
     ['pages'],
     ['operations'],

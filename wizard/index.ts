@@ -1,4 +1,4 @@
-// The public API of the `quorate` package: certificate issuance, member configuration, and a store client.
+// The public API of the `quorate` package: clusters, certificate issuance, member configuration, and a store client.
 export {
   type Access,
   type Answered,
@@ -51,3 +51,7 @@ export {
   tlsSecret,
   type Variables,
 } from '#templates';
+export { WizardError } from './errors/errors.js';
+export { openCluster } from './library/open.js';
+export type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions } from './library/types.js';
+export type { Change } from './operations/apply/change.js';

@@ -1,8 +1,8 @@
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { startLocalCluster } from '../../operations/apply/scoped/up.js';
+import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
-import { type StartedMember, stopMembers, stopAllMembers as takeDown } from '../../runtime/local/member-process.js';
+import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { membersWithPidFiles } from '../../workspace/pid-files.js';
 import { reportError } from '../report.js';
 import type { Context } from './command.js';
@@ -57,8 +57,7 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
 export async function downCommand(context: Context, { json }: Options<'down'>): Promise<void> {
   const { terminal, dir } = context;
   if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
-  if (await stopBackgroundPortal(dir)) terminal.done('stopped the portal');
-  const stopped = await takeDown(dir);
+  const stopped = await stopCluster(context);
   if (json === true) terminal.json({ stopped });
   terminal.done(
     stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`,

@@ -8,11 +8,16 @@ import { readRoster } from '../../access/records/roster.js';
 import { readRolePermissions } from '../../access/rights.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { usageError } from '../../errors/usage.js';
 import { withoutUser } from '../../plan/edit-text.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import { userNameRule } from '../../plan/rules.js';
 import { restartMembers, resumeRestart } from '../../rollout/deliver.js';
 import { withRootClient } from '../../store/client.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
+import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
@@ -20,6 +25,7 @@ import { moveToRetired } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply/files.js';
 import { isUnreachable, type PlanEditOptions } from './add.js';
+import { certificatesIssuedTo } from './certificates.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
 import { deleteRemovalRecord, revokeUsers } from './revoke.js';
 import { findMembersAcceptingUser } from './still-admitted.js';
@@ -59,16 +65,29 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
 
 /**
  * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an interrupted one.
- * @throws WizardError `answer-refused` before anything is revoked, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
+ * @throws WizardError `answer-refused` before anything is revoked, `no-such-user`, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
  */
 export const removeUser = (options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> =>
   withLock(options.dir, { signal: options.signal }, () => remove(options, plan));
+
+/** @throws WizardError `usage` */
+export function requireRemovableName(name: string): void {
+  if (name === rootUserAndRole)
+    throw usageError(
+      "can't remove root: quorate signs in as this user",
+      `to revoke a certificate of root, use ${command('cert revoke')}`,
+    );
+  // The name is part of a path that is moved.
+  const finding = userNameRule(name);
+  if (finding !== undefined) throw usageError(finding.what);
+}
 
 /** Without the CA, the user is only removed from the store. */
 const nothingRevoked = { result: [], later: [], listed: undefined, delivered: [], complete: true } as const;
 
 async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
   const { dir, name, now, passphrases, session, workspace } = options;
+  requireRemovableName(name);
   const edit: PlanEdit = (text) => withoutUser(text, name);
   await previewPlanEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
@@ -101,6 +120,12 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   const kit = await moveToRetired(dir, kitFolder(name), now);
   await applyPlanFiles(session, next, { users: [name] });
   await syncPortalRecords(next, dir, now);
+  const wasIssued = async () =>
+    hasCa && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0);
+  if (store === 'not-there' && !isDeclared && !(await wasIssued())) {
+    const what = `there is no user ${name} in the plan, the ledger or the store`;
+    throw new WizardError('no-such-user', what, { hint: `${command('user list')} shows all users` });
+  }
   return {
     revoked,
     later,

@@ -4,15 +4,13 @@ import { formatKey } from '../../../access/words.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import { usageError } from '../../../errors/usage.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
-import { certificatesIssuedTo, validUserCertificates } from '../../../operations/users/certificates.js';
+import { validUserCertificates } from '../../../operations/users/certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
-import { removeUser, type UserRemoval } from '../../../operations/users/remove.js';
-import { kitUsersOf, rootUserAndRole, usersOf } from '../../../plan/plan.js';
-import { userNameRule } from '../../../plan/rules.js';
+import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
+import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
@@ -27,14 +25,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   const now = context.now();
   const name = given.name;
   const plan = await readPlan(context);
-  if (name === rootUserAndRole)
-    throw usageError(
-      "can't remove root: quorate signs in as this user",
-      `to revoke a certificate of root, use ${command('cert revoke')}`,
-    );
-  // The name is part of a path that is moved.
-  const finding = userNameRule(name);
-  if (finding !== undefined) throw usageError(finding.what);
+  requireRemovableName(name);
   const user = { name, plan };
   const { store: records, history } = await synchronizePortal(plan, dir, now);
   const hasLedger = !(await needsCaImport(plan, dir));
@@ -51,12 +42,6 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     { ...createPlanEditOptions(context), name, workspace: openWorkspace(context, plan) },
     plan,
   );
-  const wasIssued = async () =>
-    hasLedger && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, user, now).length > 0);
-  if (removal.store === 'not-there' && !isDeclared && !(await wasIssued())) {
-    const what = `there is no user ${name} in the plan, the ledger or the store`;
-    throw new WizardError('no-such-user', what, { hint: `${command('user list')} shows all users` });
-  }
   const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
   const { admittedBy, complete } = removal;

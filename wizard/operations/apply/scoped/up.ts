@@ -2,10 +2,12 @@
 
 import type { Plan } from '../../../plan/plan.js';
 import type { StartedMember } from '../../../runtime/local/member-process.js';
+import { stopAllMembers } from '../../../runtime/local/member-process.js';
 import type { MemberFault } from '../../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
 import type { Session } from '../../../workspace/session.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
+import { stopBackgroundPortal } from '../../portal/background.js';
 import { resumePortal } from '../../portal/start.js';
 import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
 import { startCluster } from '../../up.js';
@@ -67,4 +69,10 @@ function summary(
   return started.length === 0
     ? `all ${members.length} members of ${cluster.name} are running already`
     : `${cluster.name} is healthy: started ${names}`;
+}
+
+/** Needs no plan. @returns the members that were running */
+export async function stopCluster({ dir, report }: Session): Promise<readonly string[]> {
+  if (await stopBackgroundPortal(dir)) report.done('stopped the portal');
+  return stopAllMembers(dir);
 }

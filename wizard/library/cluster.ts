@@ -1,0 +1,113 @@
+// The methods of `openCluster`, on the operations that the commands use.
+
+import { join, resolve } from 'node:path';
+import pLimit from 'p-limit';
+import { publicMode, readText, readTextIfPresent, replaceFile } from '#pki';
+import { exitCodes, WizardError } from '../errors/errors.js';
+import { applyChanges, planApply } from '../operations/apply/apply.js';
+import type { Change } from '../operations/apply/change.js';
+import { isAutomatic } from '../operations/apply/change.js';
+import { listChanges } from '../operations/apply/changes.js';
+import { stopCluster } from '../operations/apply/scoped/up.js';
+import { guardChange } from '../operations/guard.js';
+import { observeHealth } from '../operations/health/observe.js';
+import { summarizeHealth } from '../operations/health/summary.js';
+import { addUsers, authDisabledWarning, createPlanEditOptions } from '../operations/users/add.js';
+import { portalUnreachableWarning } from '../operations/users/reconcile-report.js';
+import { removeUser } from '../operations/users/remove.js';
+import { parsePlan, parsePlanText } from '../plan/parse.js';
+import { clientUrl } from '../plan/plan.js';
+import { printPlan } from '../plan/print.js';
+import { kitFiles, planFile } from '../workspace/layout.js';
+import { withLock } from '../workspace/lock.js';
+import type { Session } from '../workspace/session.js';
+import type { Workspace } from '../workspace/workspace.js';
+import { readWorkspace, withChange, withSession } from './session.js';
+import type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions, OperationOptions } from './types.js';
+
+async function writePlan({ dir, signal }: Session, given: string | object): Promise<void> {
+  const text = typeof given === 'string' ? given : printPlan(parsePlan(given, 'plan').plan);
+  parsePlanText(text, 'plan');
+  const path = join(dir, planFile);
+  await withLock(dir, { signal }, async () => {
+    if ((await readTextIfPresent(path)) !== text) await replaceFile(path, text, publicMode);
+  });
+}
+
+async function readChanges(workspace: Workspace): Promise<readonly Change[]> {
+  const { changes, unknown } = await listChanges(workspace, { depth: 'full' });
+  if (unknown[0] !== undefined) throw unknown[0];
+  return changes;
+}
+
+async function applyAll(workspace: Workspace): ReturnType<Cluster['apply']> {
+  const planned = await planApply(workspace);
+  for (const { warning } of planned.changes) if (warning !== undefined) workspace.report.warnOnce(warning);
+  const left = await applyChanges(workspace, planned);
+  return { applied: planned.changes.filter(isAutomatic), left };
+}
+
+const notRunning = (what: string, reason: string): WizardError =>
+  new WizardError('not-running', `${what}: ${reason}`, {
+    hint: 'start the cluster with apply(), then repeat this call',
+  });
+
+async function createUser(workspace: Workspace, name: string, roles: readonly string[]): Promise<ClientKit> {
+  const { dir, report } = workspace;
+  const [{ plan, store }] = await addUsers(createPlanEditOptions(workspace), [{ name, roles, password: false }]);
+  if (!store.reached) throw notRunning(`${name} is not in the store yet`, store.reason);
+  if (!store.authIsOn) report.warn(authDisabledWarning(name));
+  const kit = kitFiles(name);
+  const files = { ca: join(dir, kit.ca), cert: join(dir, kit.certificate), key: join(dir, kit.key) };
+  const tls = { ca: await readText(files.ca), cert: await readText(files.cert), key: await readText(files.key) };
+  return { endpoints: plan.members.map(clientUrl), files, tls };
+}
+
+async function dropUser(workspace: Workspace, name: string): Promise<void> {
+  const { plan, report } = workspace;
+  const { store, complete, admittedBy, watchesEnded } = await removeUser(
+    { ...createPlanEditOptions(workspace), name, workspace },
+    plan,
+  );
+  if (typeof store !== 'string') throw notRunning(`${name} is still in the store`, store.unreachable);
+  if (!complete) report.warn(portalUnreachableWarning());
+  if (admittedBy.length > 0) report.warn(`auth is disabled, and ${name} is still accepted by ${admittedBy.join(', ')}`);
+  if (store === 'removed' && !watchesEnded) report.warn(`open watches of ${name} continue until the members restart`);
+}
+
+async function readStatus(workspace: Workspace): Promise<ClusterStatus> {
+  const { healthy, members, findings } = summarizeHealth(await observeHealth(workspace, 'quick'), workspace.now());
+  return { healthy, members: members.map(({ name, endpoint, state }) => ({ name, endpoint, state })), findings };
+}
+
+async function stopLocalProcesses(session: Session): Promise<void> {
+  await guardChange(session, { name: 'down', changesCluster: true, hosts: 'none' }, async () => {
+    await stopCluster(session);
+    return exitCodes.done;
+  });
+}
+
+export async function createCluster(given: OpenClusterOptions): Promise<Cluster> {
+  const options = { ...given, dir: resolve(given.dir) };
+  await withSession(options, {}, async (session) => {
+    if (given.plan !== undefined) await writePlan(session, given.plan);
+    await readWorkspace(session);
+  });
+  const read = <Result>(call: OperationOptions, work: (workspace: Workspace) => Promise<Result>): Promise<Result> =>
+    withSession(options, call, async (session) => work(await readWorkspace(session)));
+  // Concurrent calls would otherwise time out waiting for DIR's lock.
+  const inTurn = pLimit(1);
+  const change = <Result>(
+    name: string,
+    call: OperationOptions,
+    work: (workspace: Workspace) => Promise<Result>,
+  ): Promise<Result> => inTurn(() => withSession(options, call, (session) => withChange(session, name, work)));
+  return {
+    changes: (call = {}) => read(call, readChanges),
+    apply: (call = {}) => change('apply', call, applyAll),
+    addUser: (name, call) => change('user add', call, (workspace) => createUser(workspace, name, call.roles)),
+    removeUser: (name, call = {}) => change('user remove', call, (workspace) => dropUser(workspace, name)),
+    status: (call = {}) => read(call, readStatus),
+    stop: () => inTurn(() => withSession({ dir: options.dir }, {}, stopLocalProcesses)),
+  };
+}

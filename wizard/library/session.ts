@@ -1,0 +1,85 @@
+// Gives a call of the library what the command line gives a command, without a terminal.
+
+import assert from 'node:assert';
+import { join } from 'node:path';
+import { pathExists } from '#pki';
+import { exitCodes, WizardError } from '../errors/errors.js';
+import { withDir } from '../errors/hints.js';
+import { addStoreHint } from '../errors/store-hints.js';
+import { guardChange } from '../operations/guard.js';
+import { currentSshPool, withSshPool } from '../runtime/ssh/ssh-pool.js';
+import type { PassphraseSource } from '../workspace/authority.js';
+import { planFile } from '../workspace/layout.js';
+import type { Reporter, Session } from '../workspace/session.js';
+import { silentReporter } from '../workspace/session.js';
+import type { Workspace } from '../workspace/workspace.js';
+import { reopenWorkspace } from '../workspace/workspace.js';
+import type { OpenClusterOptions, OperationOptions } from './types.js';
+
+function passphrasesOf(passphrase: string | undefined): PassphraseSource {
+  return { open: (use) => use(passphrase), forNew: async () => passphrase };
+}
+
+function reporterOf(warn: (text: string) => void): Reporter {
+  const warned = new Set<string>();
+  const warnOnce = (text: string): void => {
+    if (!warned.has(text)) warn(text);
+    warned.add(text);
+  };
+  return { ...silentReporter, warn, warnOnce };
+}
+
+/** @param options with an absolute `dir` */
+export function withSession<Result>(
+  options: OpenClusterOptions,
+  call: OperationOptions,
+  work: (session: Session) => Promise<Result>,
+): Promise<Result> {
+  const { dir, caPassphrase, onWarning = () => {} } = options;
+  const signal = AbortSignal.any([options.signal, call.signal].filter((each) => each !== undefined));
+  const report = reporterOf(onWarning);
+  const session: Session = {
+    dir,
+    signal,
+    now: () => new Date(),
+    passphrases: passphrasesOf(caPassphrase),
+    confirm: async () => true,
+    report,
+    say: report.say,
+    progress: report.progress,
+  };
+  return withDir(dir, async () => {
+    try {
+      signal.throwIfAborted();
+      return await withSshPool({ signal, warn: onWarning }, () => work(session));
+    } catch (error) {
+      if (signal.aborted) throw new WizardError('cancelled', 'the operation was aborted', { cause: error });
+      throw addStoreHint(error);
+    }
+  });
+}
+
+/** @throws WizardError `plan-missing`, `plan-refused` */
+export async function readWorkspace(session: Session): Promise<Workspace> {
+  const path = join(session.dir, planFile);
+  if (!(await pathExists(path)))
+    throw new WizardError('plan-missing', `there is no plan at ${path}`, { hint: 'pass one to openCluster' });
+  const workspace = await reopenWorkspace(session);
+  currentSshPool()?.allowTunnels(workspace.plan, session.dir);
+  return workspace;
+}
+
+/** Runs an operation under DIR's lock, and uploads the certificates and revocations that it has changed. */
+export async function withChange<Result>(
+  session: Session,
+  name: string,
+  work: (workspace: Workspace) => Promise<Result>,
+): Promise<Result> {
+  let outcome: { readonly result: Result } | undefined;
+  await guardChange(session, { name, changesDir: true }, async () => {
+    outcome = { result: await work(await readWorkspace(session)) };
+    return exitCodes.done;
+  });
+  assert(outcome, 'the guard runs the operation or throws');
+  return outcome.result;
+}

@@ -1,0 +1,60 @@
+// The public types of `openCluster`. Their declarations ship with the package, so they refer to no internal type.
+
+import type { Change } from '../operations/apply/change.js';
+
+export interface OperationOptions {
+  /** Aborts the operation with the code `cancelled`. Calling it again continues. */
+  readonly signal?: AbortSignal;
+}
+
+export interface OpenClusterOptions extends OperationOptions {
+  /** The cluster's folder. */
+  readonly dir: string;
+  /** Replaces `quorate.yaml` in that folder: YAML text, or the same as an object. Optional if the file exists. */
+  readonly plan?: string | object;
+  /** Encrypts a new CA key, and opens an existing one. */
+  readonly caPassphrase?: string;
+  /** Receives the warnings that a command would print. */
+  readonly onWarning?: (text: string) => void;
+}
+
+/** What any etcd client needs to connect as a user. It can be passed to `connect`. */
+export interface ClientKit {
+  readonly endpoints: readonly string[];
+  /** Absolute paths. */
+  readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
+  /** The contents of those files, in PEM. */
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string };
+}
+
+/** A part of what `quorate status --json` prints. */
+export interface ClusterStatus {
+  readonly healthy: boolean;
+  readonly members: readonly {
+    readonly name: string;
+    readonly endpoint: string;
+    readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
+  }[];
+  readonly findings: readonly {
+    readonly code: string;
+    readonly severity: string;
+    readonly where: string;
+    readonly what: string;
+    readonly hint?: string | undefined;
+  }[];
+}
+
+/** Each method reads the plan again. They throw `WizardError`, `PkiError` or `ClusterError`. */
+export interface Cluster {
+  /** Like `quorate plan --live`: empty if the running cluster matches the plan. */
+  changes(options?: OperationOptions): Promise<readonly Change[]>;
+  /** Like `quorate apply --live --yes`. `left` has the changes that Quorate can't make. */
+  apply(options?: OperationOptions): Promise<{ readonly applied: readonly Change[]; readonly left: readonly Change[] }>;
+  /** Adds the user to the plan and the store. For a user who has these roles already, it returns the existing kit. */
+  addUser(name: string, options: OperationOptions & { readonly roles: readonly string[] }): Promise<ClientKit>;
+  /** Revokes the user's certificates, and deletes the user from the store and the plan. */
+  removeUser(name: string, options?: OperationOptions): Promise<void>;
+  status(options?: OperationOptions): Promise<ClusterStatus>;
+  /** Stops the members on this machine, even after an abort. Their data is kept. */
+  stop(): Promise<void>;
+}
