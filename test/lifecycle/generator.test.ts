@@ -43,7 +43,7 @@ test('commands and names are read from sentences', (t) => {
   const { command } = hintOf(
     'error: x\nhint: start it with quorate member replace m2 --dir /srv/quorate, then go on\n',
   );
-  t.deepEqual(command, ['member', 'replace', 'm2']);
+  t.deepEqual(command, ['member', 'replace', 'm2', '--dir', '/srv/quorate']);
   t.deepEqual(kitsToSend('send the new client kits in users/ to: root, ann\nthen'), ['root', 'ann']);
   t.deepEqual(kitsToRenew('invited users have to renew their kits (quorate user renew FOLDER): bob\n'), ['bob']);
 });

@@ -29,12 +29,11 @@ const isArgument = (word: string): boolean => /^(--[a-z]|\/|\d+\.\d+\.)/.test(wo
 function commandAt(text: string): string[] | undefined {
   const name = commandNames.find((known) => new RegExp(`^${known}\\b`).test(text));
   if (name === undefined) return undefined;
-  const [clause = ''] = text.slice(name.length).split(/[;,:]\s|\n/);
+  const [clause = ''] = text.slice(name.length).split(/[;,:.)](?:\s|$)|\n/);
   const words = clause.split(' ').filter((word) => word !== '');
   const end = words.findIndex((word) => !isArgument(word));
   const args = words.slice(0, end < 0 ? undefined : end);
-  // The operator names DIR itself.
-  return [...name.split(' '), ...args.filter((word, at) => word !== '--dir' && args[at - 1] !== '--dir')];
+  return [...name.split(' '), ...args];
 }
 
 export interface Hint {

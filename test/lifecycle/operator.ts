@@ -159,8 +159,13 @@ export class Operator {
     return command !== undefined || move !== undefined || /\bagain\b/.test(text);
   }
 
-  /** Adds what a script needs: no questions, no command that stays in the foreground, the file for `--etcd`. */
+  /**
+   * Adds what a script needs: no questions, no command that stays in the foreground, the file for `--etcd`.
+   * @throws Violation `hints` if the command only finds DIR through the operator's QUORATE_DIR, as in earlier releases
+   */
   #withOptions(command: readonly string[]): readonly string[] {
+    if (this.main === main && command[command.indexOf('--dir') + 1] !== this.dir)
+      throw new Violation('hints', `the suggested quorate ${command.join(' ')} does not name DIR`);
     const [name, ...options] = this.#site.deployArgs;
     const added = command[0] === name && !command.includes('--certificates') ? options : ['--yes'];
     return [...command.filter((word) => !added.includes(word)), ...added];
