@@ -1,4 +1,4 @@
 import test from 'ava';
 import { rollingUpgrade } from './rolling-upgrade.js';
 
-test(rollingUpgrade, 'cdcf0903', '0.2.0');
+test(rollingUpgrade, '0.2.0', '0.2.0');

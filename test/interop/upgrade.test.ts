@@ -1,4 +1,4 @@
 import test from 'ava';
 import { rollingUpgrade } from './rolling-upgrade.js';
 
-test(rollingUpgrade, '18d1078', '0.1.0');
+test(rollingUpgrade, 'first', '0.1.0');

@@ -8,7 +8,7 @@ import { formatSequence, type Sequence } from './sequence.js';
 import type { SiteKind } from './site.js';
 import type { Builds } from './world.js';
 
-export const previousRelease = 'c15eedb';
+export const previousRelease = '0.1.0';
 
 export interface SearchOptions {
   readonly site: SiteKind;

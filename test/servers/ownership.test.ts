@@ -183,7 +183,7 @@ for (const engine of enginesOr('etcd')) {
       const network = withCommandHost(t, await bootServers(t, 1));
       const admin = await folderWithPlan(t, network, { engine });
       const site: Site = { t, engine, network, host: network.servers[0], admin };
-      const released = adminAt(t, network, admin.dir, await releasedMain('c15eedb'));
+      const released = adminAt(t, network, admin.dir, await releasedMain('0.1.0'));
       await released.done('deploy', '--yes', ...programOf(engine));
       await otherClustersAreRefused(site);
       await revocationsOfEarlierReleaseStay(site, released);

@@ -21,7 +21,7 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     const { dir, quorate, done } = await adminIn(t, servers);
     const plan = `version: 1\ncluster: { name: demo, run: static-pod, ${cluster} }\nmembers: [{ name: M1, host: ${address} }]\n`;
     await writeFile(join(dir, 'quorate.yaml'), plan);
-    const released = adminAt(t, servers, dir, await releasedMain('c15eedb'));
+    const released = adminAt(t, servers, dir, await releasedMain('0.1.0'));
     const first = cluster.includes('included') ? released.done : done;
     t.regex(await first('deploy', '--yes'), /demo is healthy: M1\n/);
     await done('deploy', '--yes');

@@ -34,13 +34,13 @@ async function bootSite(t: ExecutionContext, engine: string) {
 }
 
 for (const engine of engineNames)
-  onServers.serial(`a cluster that c15eedb deployed is taken over under load: ${engine}`, async (t) => {
+  onServers.serial(`a cluster that 0.1.0 deployed is taken over under load: ${engine}`, async (t) => {
     t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate, runTimer } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     const hasPortal = engine === 'included';
 
-    await install(t, booted, machine, await releasedMain('c15eedb'));
+    await install(t, booted, machine, await releasedMain('0.1.0'));
     await quorate(hasPortal ? 'deploy --yes' : 'deploy --yes --etcd etcd');
     if (hasPortal) {
       const { link, code } = JSON.parse(await machine.run('quorate invite bob --role writer --yes --json'));
@@ -54,7 +54,7 @@ for (const engine of engineNames)
     const [releaseBefore, certificateBefore] = [await release(), await certificate()];
     await quorate('cert renew --all');
 
-    // The uploads of c15eedb make a folder unreadable for a moment, which can crash its own members.
+    // The uploads of 0.1.0 make a folder unreadable for a moment, which can crash its own members.
     const updatedAt = Date.now();
     await install(t, booted, machine, main);
     const takeOver = async (): Promise<void> => {
@@ -105,7 +105,7 @@ for (const engine of engineNames)
     };
     const portalProgram = () => h1.run('readlink /proc/$(systemctl show --value -p MainPID quorate-portal)/exe');
 
-    const previous = await releasedMain('cdcf0903');
+    const previous = await releasedMain('0.2.0');
     await install(t, booted, machine, previous);
     await ann(engine === 'etcd' ? 'deploy --yes --etcd etcd' : 'deploy --yes');
     for (const name of ['stayer', 'leaver']) await onboard(name);

@@ -18,7 +18,7 @@ for (const engine of enginesOr('included')) {
     const network = await (engine === 'etcd' ? bootServers(t, 3) : bootServers(t, 1));
     const [h1] = network.servers;
     const admin = await folderWithPlan(t, network, { engine });
-    await adminAt(t, network, admin.dir, await releasedMain('c15eedb')).done('deploy', '--yes', ...programOf(engine));
+    await adminAt(t, network, admin.dir, await releasedMain('0.1.0')).done('deploy', '--yes', ...programOf(engine));
     const app = await clientOf(t, network, admin, 'app');
 
     const otherEtcd = join(await temporaryFolder(t), 'etcd');

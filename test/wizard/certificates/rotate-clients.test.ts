@@ -21,7 +21,7 @@ const untilRejected = (cluster: TestCluster, kit: KitCopy): Promise<boolean> =>
 
 /** The same DIR, operated with the earlier release. */
 async function withRelease({ dir }: TestCluster): Promise<Pick<TestCluster, 'run'>> {
-  const program = await releasedMain('c15eedb');
+  const program = await releasedMain('0.1.0');
   return { run: (args) => quorate([...args, '--dir', dir], '', {}, program) };
 }
 

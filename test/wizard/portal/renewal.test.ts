@@ -105,7 +105,7 @@ judge('curl', 'ss').serial('the portal listens where the plan says, and reports 
 
 judge('etcdctl', 'curl').serial('portals, records and kits of the previous release work with this one', async (t) => {
   t.timeout(300_000);
-  const released = await releasedMain('c15eedb');
+  const released = await releasedMain('0.1.0');
   const portal = await runningPortal(t);
   const { cluster } = portal;
   await portal.restart(released);

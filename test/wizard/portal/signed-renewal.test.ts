@@ -224,7 +224,7 @@ judge(...tools).test(
     t.timeout(240_000);
     const portal = await runningPortal(t);
     const { cluster } = portal;
-    await portal.restart(await releasedMain('c15eedb'));
+    await portal.restart(await releasedMain('0.1.0'));
     const old = await joined(t, portal, 'old');
     await portal.restart();
     const ann = await joined(t, portal, 'ann');

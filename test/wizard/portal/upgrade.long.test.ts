@@ -17,7 +17,7 @@ for (const engine of ['included', 'etcd'] as const)
     `${engine}: users of 0.2.0 keep their access and their history`,
     async (t) => {
       t.timeout(600_000);
-      const released = await releasedMain('cdcf0903');
+      const released = await releasedMain('0.2.0');
       const { directory, signIn } = await runningProvider(t, false);
       const portal = await runningPortal(t, {
         engine,

@@ -71,10 +71,10 @@ const serveForeign = async (cluster: TestCluster): Promise<string> =>
   (await serveFirst(cluster, { ETCD_INITIAL_CLUSTER_TOKEN: 'other' })).stderr;
 
 judge('etcdctl').test(
-  'data that c15eedb restored starts after a member was added, but not in another cluster',
+  'data that 0.1.0 restored starts after a member was added, but not in another cluster',
   async (t) => {
     t.timeout(240_000);
-    const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('c15eedb')]);
+    const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('0.1.0')]);
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const released = (...words: string[]) => succeed(t, quorate([...words, '--dir', cluster.dir], '', {}, main));
     const app = etcdctlAs(cluster, 'app');
