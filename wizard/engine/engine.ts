@@ -48,6 +48,8 @@ export interface Engine {
   readonly readsInitialAccess: boolean;
   /** Whether members remember the requests that they have rejected. */
   readonly recordsDenials: boolean;
+  /** Whether its /version has the version of Quorate. */
+  readonly reportsQuorateVersion: boolean;
   /** Whether a request waits until the log has reached the index in its auth token. A restore starts a new log. */
   readonly waitsForTokenIndex: boolean;
   /** Whether it recognizes members by a reserved name in their peer certificates. */

@@ -32,6 +32,7 @@ export const etcdEngine: Engine = {
   closesRevokedConnections: false,
   verifiesCrls: false,
   readsInitialAccess: false,
+  reportsQuorateVersion: false,
   recordsDenials: false,
   waitsForTokenIndex: true,
   needsPeerName: true,

@@ -27,6 +27,7 @@ export const includedEngine: Engine = {
   closesRevokedConnections: true,
   verifiesCrls: true,
   readsInitialAccess: true,
+  reportsQuorateVersion: true,
   recordsDenials: true,
   waitsForTokenIndex: false,
   needsPeerName: false,

@@ -11,6 +11,7 @@ import {
 } from '../certificates/inventory/entry.js';
 import { endpointOfUrl, fetchServed } from '../certificates/inventory/served.js';
 import { unobserved } from '../certificates/inventory/unobserved.js';
+import { engineFor } from '../engine/engines.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import type { EngineName, Plan } from '../plan/plan.js';
 import { clientUrl, hasHostUpkeep } from '../plan/plan.js';
@@ -324,7 +325,7 @@ export async function collectClusterStatus(
     ]);
     const late = plan.members.filter(
       ({ name }) =>
-        plan.cluster.engine === 'included' &&
+        engineFor(plan).reportsQuorateVersion &&
         !versions.has(name) &&
         answered.some((each) => each.name === name && each.version !== undefined),
     );

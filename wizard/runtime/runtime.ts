@@ -46,6 +46,11 @@ export interface SharedHosts {
   storeCopy(copy: Buffer, members: readonly string[]): Promise<readonly Error[]>;
 }
 
+export interface StartInstructions {
+  readonly intro: string;
+  readonly lines: readonly string[];
+}
+
 /** Parts of messages that depend on where members run. */
 export interface RuntimeTexts {
   /** The command that starts all members: `quorate deploy`. */
@@ -69,6 +74,8 @@ export interface RuntimeTexts {
   readonly whenUploaded: string;
   /** Warnings about where a Kubernetes control plane can reach the members from. */
   readonly reachability: readonly string[];
+  /** The commands that start a new cluster. @param deployOptions select the release */
+  firstStart(dir: string, deployOptions: readonly string[]): StartInstructions;
   /** How to hand over the members of an adopted cluster. */
   adoption(dir: string): readonly string[];
   /** How to install and start a member without `quorate deploy`. @param isReplaced whether an earlier member has left its data */

@@ -26,7 +26,7 @@ export const firstToExpire = (chain: readonly Certificate[]): Certificate =>
 async function replaceCaHint(plan: Plan, chain: readonly Certificate[], { dir }: InventoryContext): Promise<string> {
   if (plan.pki.authority === 'offline-root')
     return `renew its certificate with the offline root, then run ${command('cert ca-install FILE --root FILE')}`;
-  if (plan.cluster.run === 'external') return 'replace the CA with the tool that runs the members';
+  if (!runtimeFor(plan).layout.hasMemberFiles) return 'replace the CA with the tool that runs the members';
   if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
   const isCompanyCa = chain.length > 1 && !(await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate)));
   return isCompanyCa

@@ -3,6 +3,7 @@ import { withMember } from '../../plan/edit-text.js';
 import { podMember } from '../../plan/kubernetes-schema.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import { localPorts, type Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { roleTasks, userTasks } from './access-tasks.js';
 import { canDeployOverSsh, runsLocally } from './last-steps.js';
@@ -36,15 +37,15 @@ function nextMemberName({ members }: Plan): string {
 /** Empty for servers, whose addresses can't be guessed. */
 function nextMemberLine(plan: Plan): string {
   const { cluster, members } = plan;
-  if (cluster.run === 'local') return `${nextMemberName(plan)} 127.0.0.1:${localPorts(members.length).clientPort}`;
+  if (runsLocally(plan)) return `${nextMemberName(plan)} 127.0.0.1:${localPorts(members.length).clientPort}`;
   if (cluster.run !== 'statefulset') return '';
   const pod = podMember(cluster.name, namespaceOf(plan), members.length);
   return `${pod.name} ${pod.host}`;
 }
 
 function memberTasks(plan: Plan): readonly MenuTask[] {
-  const { cluster, members } = plan;
-  if (cluster.run === 'external') return [];
+  const { members } = plan;
+  if (!runtimeFor(plan).layout.hasMemberFiles) return [];
   const proposal = nextMemberLine(plan);
   const withName = (line: string): string => (/\s/.test(line) ? line : `${nextMemberName(plan)} ${line}`);
   const lineFinding = (line: string): Finding | undefined =>
@@ -177,6 +178,6 @@ export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup
     },
     { label: 'roles', tasks: roleTasks(plan) },
     { label: 'members', tasks: [...memberTasks(plan), ...runTasks(plan)] },
-    { label: 'certificates', tasks: [renewal, ...(plan.cluster.run === 'external' ? [] : [rotation(stage)])] },
+    { label: 'certificates', tasks: [renewal, ...(runtimeFor(plan).layout.hasMemberFiles ? [rotation(stage)] : [])] },
     { label: 'backup and repair', tasks: [backup, restoration, doctorTask, recovery] },
   ].filter(({ tasks }) => tasks.length > 0);

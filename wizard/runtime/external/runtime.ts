@@ -21,6 +21,7 @@ const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
   deliver: () => undefined,
   whenUploaded: '',
   reachability: [],
+  firstStart: () => ({ intro: 'next:', lines: [command('status')] }),
   adoption: () => [`${isKubeadm ? 'kubeadm' : 'another tool'} keeps running the members (run: external)`],
   installLine: () => '',
 });

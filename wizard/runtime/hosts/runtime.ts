@@ -8,7 +8,7 @@ import { command } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
-import { crlFileName, memberTree } from '../../workspace/layout.js';
+import { crlFileName, membersFolder, memberTree } from '../../workspace/layout.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
 import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
 import { runsOnThisMachine } from '../ssh/this-machine.js';
@@ -35,6 +35,15 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   },
   whenUploaded: ' once they are on their hosts',
   reachability: [],
+  firstStart(dir, deployOptions) {
+    const hasUnits = layout.script === 'systemd';
+    const intro = `each host's certificates and ${hasUnits ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nnext, to install them:`;
+    const forKubernetes = hasUnits ? [] : [`${command('kubeadm')} >kubeadm.yaml    # if it is for Kubernetes`];
+    return {
+      intro,
+      lines: [...forKubernetes, [command('deploy'), ...deployOptions.map(quoteShellIfNeeded)].join(' ')],
+    };
+  },
   adoption: () => [],
   installLine({ name, host }, dir) {
     // The folders of a member's tree do not have the name of the instance.

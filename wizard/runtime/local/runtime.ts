@@ -35,6 +35,7 @@ const localTexts = (): RuntimeTexts => ({
   deliver: () => undefined,
   whenUploaded: '',
   reachability: ['the members listen on this machine only: the control plane has to run here, too'],
+  firstStart: () => ({ intro: 'next, to start it:', lines: [command('up --detach')] }),
   adoption: (dir) => [
     `to manage the members with ${command('up')} afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`,
   ],

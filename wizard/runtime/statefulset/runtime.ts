@@ -106,6 +106,19 @@ function textsOf(plan: Plan): RuntimeTexts {
     deliver: apply,
     whenUploaded: ' once the Secret is applied',
     reachability: ['the members have names that only resolve inside their Kubernetes cluster'],
+    firstStart(dir) {
+      const { engine, image = 'REGISTRY/quorate' } = plan.cluster;
+      if (engine === 'etcd')
+        return {
+          intro: 'next, to start it and enable auth:',
+          lines: [apply(dir), `${command('bootstrap')}    # once the pods are ready`],
+        };
+      const push = `skopeo copy docker-archive:quorate.image.tar docker://${image}`;
+      return {
+        intro: 'next, to build the image and start it:',
+        lines: ['quorate program quorate.image.tar', push, apply(dir)],
+      };
+    },
     adoption: () => [],
     // In this order: a pod that starts with the old ConfigMap and an empty volume would bootstrap a separate cluster.
     installLine: ({ name }, dir, isReplaced) =>

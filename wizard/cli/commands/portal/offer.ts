@@ -17,9 +17,9 @@ import type { Context } from '../command.js';
 const portsTried = 20;
 
 /** Where a first portal can be started: beside a member, or else on a free port of this machine. */
-export async function placeNewPortal({ cluster }: Plan): Promise<PortalPlacement> {
-  if (canRunPortal(cluster)) return {};
-  const host = cluster.run === 'local' ? undefined : (detectHostAddress() ?? 'localhost');
+export async function placeNewPortal(plan: Plan): Promise<PortalPlacement> {
+  if (canRunPortal(plan.cluster)) return {};
+  const host = runtimeFor(plan).layout.sharesAddresses ? undefined : (detectHostAddress() ?? 'localhost');
   for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
     if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
   return { host };

@@ -9,9 +9,9 @@ import { firstExpiryDay, scheduleRenewal } from '../../../operations/upkeep/rene
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../../../operations/upkeep/timer.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import { type Plan, serviceName } from '../../../plan/plan.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { withRootClient } from '../../../store/client.js';
 import { confirm } from '../../questions/ask.js';
-import { installInstructions } from '../../questions/last-steps.js';
 import type { Context } from '../command.js';
 import { suggestUpkeep } from '../next-lines.js';
 import { printConnectionSettings } from './connection-settings.js';
@@ -21,7 +21,7 @@ export const releaseWords = (release: ReleaseOptions): readonly string[] =>
   Object.entries(release).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
 
 export function printInstallInstructions({ terminal, dir }: Context, plan: Plan, release: ReleaseOptions = {}): void {
-  const { intro, lines } = installInstructions(plan, dir, releaseWords(release));
+  const { intro, lines } = runtimeFor(plan).texts.firstStart(dir, releaseWords(release));
   terminal.say(intro);
   terminal.snippet(lines.map((line) => terminal.typed(line)));
 }
@@ -65,7 +65,7 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
 export async function concludeInstallation(context: Context, plan: Plan): Promise<void> {
   const { terminal, dir } = context;
   const { cluster } = plan;
-  const as = cluster.run === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
+  const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
   // An adopted cluster keeps auth disabled.
   const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
   terminal.done(`${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
