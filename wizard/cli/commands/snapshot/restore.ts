@@ -1,9 +1,10 @@
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { applyPlanFiles } from '../../../operations/apply/files.js';
 import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
 import {
   type RestoreLayout,
@@ -16,6 +17,7 @@ import type { EngineName, Plan } from '../../../plan/plan.js';
 import { engineNames } from '../../../plan/values.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
+import { restoredFolder } from '../../../workspace/layout.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -51,18 +53,20 @@ export async function snapshotRestoreCommand(context: Context, given: Options<'s
       `no member responds, so the member list was not checked. Only ${plan.members.map(({ name }) => name).join(', ')} will be restored: add any other member to the plan first, or stop it`,
     );
   const mayReplace = given.yes === true || terminal.interactive;
-  if (mayReplace && (await runtimeFor(plan).driver.inPlace?.hasData(dir)))
-    return replaceLocalData(context, given, plan, options);
+  const { driver, layout } = runtimeFor(plan);
+  const isDeployed = await driver.isDeployed(dir);
+  if (mayReplace && isDeployed) await applyPlanFiles(context, plan);
+  if (mayReplace && (isDeployed || (await driver.inPlace?.hasData(dir))))
+    return replaceData(context, given, plan, options);
   sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, now: context.now }));
-  const hasHosts = runtimeFor(plan).layout.kubeadmPki !== undefined || (await runtimeFor(plan).driver.isDeployed(dir));
-  if (mayReplace && hasHosts)
+  if (mayReplace && layout.kubeadmPki !== undefined)
     await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
   else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}`);
   return exitCodes.done;
 }
 
-/** Stops the members on this machine, moves their data aside, and starts them on the snapshot. */
-async function replaceLocalData(
+/** Stops the members, moves their data aside, and starts them on the snapshot. */
+async function replaceData(
   context: Context,
   given: Options<'snapshot restore'>,
   plan: Plan,
@@ -72,7 +76,7 @@ async function replaceLocalData(
   const { recoverWithReview } = await import('../recover/recover.js');
   const targets = plan.members.map((member) => ({
     name: member.name,
-    dataDir: runtimeFor(plan).driver.inPlace?.folder(member, dir) ?? '',
+    dataDir: runtimeFor(plan).driver.inPlace?.folder(member, dir) ?? join(dir, restoredFolder, member.name),
   }));
   await recoverWithReview(context, given, plan, {
     replacements: new Map(),
