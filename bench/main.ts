@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { measureLocalApply, measureServerApply } from './applying.js';
 import { measureBackup } from './backup.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
 import { measureDeletes } from './deletes.js';
@@ -92,6 +93,8 @@ async function measureServingAndRest(clusters: readonly Cluster[]): Promise<Sect
 /** What measures each section, and how. */
 const sections: Readonly<Record<string, readonly [how: string, work: () => Promise<Section>]>> = {
   starts: [`Median of ${options.starts} starts`, () => measureStarts(folder, Number(options.starts))],
+  applying: [`Medians of ${rounds} rounds`, async () => measureLocalApply(await beginFresh(), rounds)],
+  deploying: [`Medians of ${rounds} runs`, () => measureServerApply(folder, rounds)],
   issuing: [`Medians of ${rounds} rounds`, () => measureIssuing(folder, rounds)],
   crowd: [`Medians of ${rounds} rounds, each on fresh clusters`, () => measureCrowd(beginFresh, rounds, seconds)],
   delivery: [

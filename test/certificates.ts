@@ -19,7 +19,7 @@ export interface TestAuthority {
 }
 
 /** A folder that is gone after the test. */
-export async function temporaryFolder(t: ExecutionContext): Promise<string> {
+export async function temporaryFolder(t: Pick<ExecutionContext, 'teardown'>): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-test-'));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
   return folder;

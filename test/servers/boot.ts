@@ -66,7 +66,10 @@ const sshConfig = (folder: string): string => `Host *
 `;
 
 /** The namespaces of the admin's machine. They exist until the process is told to end. */
-async function startNetwork(t: ExecutionContext, folder: string): Promise<{ admin: Admin; disks: string }> {
+async function startNetwork(
+  t: Pick<ExecutionContext, 'teardown'>,
+  folder: string,
+): Promise<{ admin: Admin; disks: string }> {
   const network = spawn('unshare', ['--mount', '--net', '--propagation', 'private', 'sh', script, 'network', folder], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -137,7 +140,10 @@ class Container implements Server {
 }
 
 /** Boots `count` servers and waits until they are up. Call it in tests of `onServers`. */
-export async function bootServers<Count extends number>(t: ExecutionContext, count: Count): Promise<Servers<Count>> {
+export async function bootServers<Count extends number>(
+  t: Pick<ExecutionContext, 'teardown'>,
+  count: Count,
+): Promise<Servers<Count>> {
   const folder = await temporaryFolder(t);
   await execute('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
   await writeFile(join(folder, 'hosts'), hostsFile(count));
