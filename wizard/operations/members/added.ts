@@ -1,5 +1,6 @@
 // Members that were added to the plan of a cluster that exists already.
 
+import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { withJoiningMember } from '../../plan/edit-text.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -57,6 +58,13 @@ export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
   // Spares most commands the request to the members.
   if (!hasStarted && new Set(trees).size === 1) return plan;
   const added = await findAddedMembers(workspace);
+  const undecided = plan.members
+    .filter(({ joins }, at) => trees[at] === false && joins !== true)
+    .map(({ name }) => name);
+  if (!hasStarted && added.length === 0 && undecided.length > 0 && runtime.driver.control !== 'processes')
+    workspace.report.warn(
+      `if the cluster exists already, add ${undecided.join(', ')} with ${command('member add NAME ADDRESS')}: started from these files, new members form a separate cluster`,
+    );
   const withoutFiles = added.filter((member) => trees[plan.members.indexOf(member)] === false);
   await runtime.driver.forgetMembers(
     dir,

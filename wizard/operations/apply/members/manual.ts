@@ -16,7 +16,7 @@ import { manifestFolder, memberFiles, memberFolder } from '../../../workspace/la
 import { StateSection } from '../../../workspace/state.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import type { Change } from '../change.js';
-import { manualChange } from '../change.js';
+import { manualChange, refusedChange } from '../change.js';
 import type { MemberObservation, MemberPhase } from './phase.js';
 import { stepsOfMember } from './phase.js';
 
@@ -83,6 +83,14 @@ async function findTask(
 
 export const manualMembers: MemberPhase = {
   async list(workspace, observed) {
+    // A member joins with the member list in its files, which has to be the cluster's.
+    if (observed.added.length > 1) {
+      const why = 'members that you start yourself can only be added one at a time';
+      return {
+        changes: [refusedChange('members', why, 'keep one new entry, and add the next when it has joined')],
+        unknown: [],
+      };
+    }
     const tasks = await mapConcurrent(workspace.plan.members, (member) => findTask(workspace, member, observed));
     return { changes: tasks.flat(), unknown: [] };
   },

@@ -1,0 +1,48 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { until } from '../interop/until.js';
+import { programOf } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.js';
+
+onServers.test('on a host that Quorate has not installed, apply does its part and lists the rest', async (t) => {
+  t.timeout(400_000);
+  const network = await bootServers(t, 1);
+  const [server] = network.servers;
+  const admin = await folderWithPlan(t, network, { engine: 'etcd' });
+  const install = async (): Promise<void> => {
+    await copyInstaller(admin, server, 'install.sh', ...programOf('etcd'));
+    await server.run('sh install.sh');
+  };
+  const edit = async (from: string, to: string): Promise<void> => {
+    const path = join(admin.dir, 'quorate.yaml');
+    await writeFile(path, (await readFile(path, 'utf8')).replace(from, to));
+  };
+  await install();
+  const app = await clientOf(t, network, admin, 'app');
+  await admin.done('apply', '--live', '--yes');
+  t.deepEqual([await app('put', '/app/a', '1'), await app('put', '/other', '1')], ['OK', 'refused']);
+
+  const before = await stateOf(server);
+  await edit('name: demo', 'name: demo, settings: { max-txn-ops: 64 }');
+  await edit('readwrite', 'read');
+  for (const words of [
+    ['apply', '--live', '--yes'],
+    ['plan', '--live'],
+  ]) {
+    const { code, stderr } = await admin.quorate(...words, '--debug');
+    t.is(code, 2, stderr);
+    t.regex(stderr, /left to you: member m1: needs its new files, and a restart\nhint: .*copy .*members\/m1/);
+    t.notRegex(stderr, /\bssh\b/);
+  }
+  t.is(await stateOf(server), before);
+  t.is(await app('put', '/app/a', '2'), 'refused');
+
+  await install();
+  await until('the cluster matches', async () => (await admin.quorate('plan', '--live')).code === 0);
+
+  await edit('access:\n', '  - { name: m2, host: 10.78.0.12 }\n  - { name: m3, host: 10.78.0.13 }\naccess:\n');
+  t.regex((await admin.quorate('apply', '--live', '--yes')).stderr, /can only be added one at a time/);
+  await admin.done('apply', '--yes');
+  t.regex(await readFile(join(admin.dir, 'members/m2/etc/quorate/member.env'), 'utf8'), /CLUSTER_STATE="?existing/);
+});
