@@ -45,7 +45,7 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   const snapshot = join(dir, 'backup.db');
   await done('snapshot', 'save', snapshot);
   await done('kv', 'put', '/app/hello', 'later');
-  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), /move its data aside, and use the restored snapshot/);
+  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), /move the data aside, and use the restored data/);
   t.regex((await quorate('kv', 'get', '/app/hello')).stdout, /world\n$/);
 
   await done('deploy', '--remove', '--data', '--yes');
