@@ -26,6 +26,12 @@ function hintFields(hint: Hint): Pick<DoctorFinding, 'hint' | 'command'> {
   return { hint: renderHint(hint), ...(command && { command }) };
 }
 
+/** Replaces the advice, including what `doctor --fix` and the menu would run. */
+export const withHint = ({ command, fixedByApply, ...found }: DoctorFinding, hint: Hint): DoctorFinding => ({
+  ...found,
+  ...hintFields(hint),
+});
+
 const of =
   (severity: DoctorFinding['severity']) =>
   (code: DoctorCode, where: string, what: string, hint = advice[code]): DoctorFinding => ({
@@ -110,6 +116,9 @@ const ownReasons = {
   'member-broken': 'until it is fixed, the cluster tolerates one failure less',
   'host-outdated': 'the host keeps using its old files, so the change has no effect there',
   'members-diverged': 'the data and permissions that a client gets depend on the member that it connects to',
+  'edit-pending': 'the running cluster does not match the plan',
+  'edit-refused': 'the plan is not applied until this is resolved',
+  'edits-unknown': 'edits of the plan may not be in effect',
   'not-deployed': 'changes to the plan and renewed certificates do not reach the hosts automatically',
   'recovery-unfinished': 'the cluster may lack members, or clients may read old data',
   'dir-outdated': "this copy lacks another administrator's changes, so commands that change the cluster are refused",

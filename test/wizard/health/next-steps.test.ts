@@ -29,6 +29,7 @@ const settled: Health = {
   dir: '/srv/quorate',
   cluster: clusterWith(),
   files: { steps: [], move: undefined, startedBeforeMove: false },
+  edits: { changes: [], added: [], live: { serving: [], list: undefined } },
   inventory: [],
   services: {},
   isDeployed: true,

@@ -54,7 +54,6 @@ const cases: readonly ProblemCase[] = [
     code: 'access-differs',
     text: /role writer: .*- write prefix \/app\//,
     edit: (plan) => plan.replace('access: readwrite', 'access: read'),
-    isReverted: true,
   },
   {
     ...pendingEdit,
@@ -71,6 +70,23 @@ const cases: readonly ProblemCase[] = [
     exitCodes: { status: 1, doctor: 1 },
     edit: (plan, [client, peer]) =>
       plan.replace('access:', `  - { name: m2, host: 127.0.0.1, clientPort: ${client}, peerPort: ${peer} }\naccess:`),
+    isReverted: true,
+  },
+  {
+    ...pendingEdit,
+    code: 'edit-pending',
+    text: /settings of members: change pending \(restarts m1\)/,
+    exitCodes: { status: 0, doctor: 0 },
+    edit: (plan) => plan.replace('name: demo,', 'name: demo, settings: { quota-backend-bytes: 100000000 },'),
+    cause: ({ run }) => run(['apply', '--yes']),
+  },
+  {
+    ...pendingEdit,
+    code: 'edit-pending',
+    text: /address of m1: .*locked out/,
+    healthy: false,
+    exitCodes: { status: 1, doctor: 1 },
+    edit: (plan, [port]) => plan.replace(/clientPort: \d+/, `clientPort: ${port}`),
     isReverted: true,
   },
   {
@@ -102,7 +118,7 @@ const cases: readonly ProblemCase[] = [
   {
     code: 'expires-soon',
     text: /peer\.crt: .*expires/,
-    next: 'cert renew m1/peer',
+    next: 'cert renew',
     task: 'renew certificates',
     exitCodes: { status: 0, doctor: 2 },
     cause: ({ dir }) => fileCase('m1/peer').age?.(siteAt(dir)),
@@ -146,4 +162,9 @@ export async function checkProblemCases(t: ExecutionContext, engine: 'included' 
     const { stdout } = await cluster.run(['status', '--json']);
     t.deepEqual(JSON.parse(stdout).findings, [], `after ${problem.code}`);
   }
+
+  cluster.writePlan((plan) => plan.replace('name: demo', 'name: renamed'));
+  const { stderr } = await cluster.run(['status']);
+  t.regex(stderr, /warning: cluster\.name: can't be changed.*\nhint: set it back to demo/s);
+  t.notRegex(stderr, /apply --live/);
 }

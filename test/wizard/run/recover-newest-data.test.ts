@@ -48,7 +48,7 @@ for (const engine of ['included', 'etcd'] as const) {
     await killRecovery(cluster, 'created a new cluster');
     t.regex(
       (await run('status')).stderr,
-      /m2: .* not in the cluster\n.*m3: .* not in the cluster\nhint: .*quorate recover/,
+      /m2: .* not in the cluster\n.*m3: .* not in the cluster\n(warning: .*\n)*hint: quorate recover/,
     );
     await done(`snapshot restore ${cluster.at('start.db')} --yes`);
 

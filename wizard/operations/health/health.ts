@@ -5,6 +5,7 @@ import type { Finding } from '../../errors/finding.js';
 import type { Plan } from '../../plan/plan.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
+import type { PlannedApply } from '../apply/changes.js';
 import type { ServiceStatus } from '../service-findings.js';
 import type { StatusReport } from '../status.js';
 import type { OpenWatches } from '../users/open-watches.js';
@@ -13,7 +14,7 @@ import type { FileDrift } from './files.js';
 /** `full` adds the slower checks of `quorate doctor`: every certificate and port, hashes, metrics and this machine. */
 export type HealthDepth = 'quick' | 'full';
 
-/** The result of an observation that missing or damaged files in DIR prevented. */
+/** The result of an observation that failed, usually because of missing or damaged files in DIR. */
 export interface Unreadable {
   readonly error: Error & { readonly hint?: string | undefined };
 }
@@ -38,6 +39,8 @@ export interface Health {
   readonly dir: string;
   readonly cluster: ClusterHealth | Unreadable;
   readonly files: FileDrift | Unreadable;
+  /** What `quorate apply --live` would do. */
+  readonly edits: Pick<PlannedApply, 'changes' | 'added' | 'live'> | Unreadable;
   readonly inventory: readonly InventoryEntry[];
   readonly services: ServiceStatus;
   /** Whether `quorate deploy` has started members. */

@@ -1,6 +1,5 @@
 // Problems of members and their hosts. Pure.
 
-import { endpointText } from '../../certificates/verify/live.js';
 import {
   applyLive,
   type DoctorFinding,
@@ -63,33 +62,24 @@ function runningProblems({ plan, cluster, isDeployed }: Health): DoctorFinding[]
   ];
 }
 
-function membershipProblems({ plan, cluster }: Health): DoctorFinding[] {
+function membershipProblems({ plan, cluster, edits }: Health): DoctorFinding[] {
   const { members = [], absentMembers = [], unplannedMembers = [] } = ifReadable(cluster)?.report ?? {};
   const canChange = members.some(({ state }) => state === 'leader') && !members.some(({ isDiverged }) => isDiverged);
-  // An interrupted recovery leaves the same state as an edit of the plan.
-  const join = canChange ? [...applyLive, { text: 'if a recovery was interrupted', command: ['recover'] }] : recover;
+  const added = ifReadable(edits)?.added.map(({ name }) => name) ?? [];
+  const joinHint = (name: string): Hint => {
+    if (plan.cluster.run === 'external') return unplannedMembersHint(plan);
+    // Any other member has been in the cluster before.
+    return canChange && added.includes(name) ? applyLive : recover;
+  };
   const remove = canChange ? unplannedMembersHint(plan) : recover;
   return [
     ...absentMembers.map((name) =>
-      doctorWarningFinding('members-differ', name, 'in the plan, but not in the cluster', join),
+      doctorWarningFinding('members-differ', name, 'in the plan, but not in the cluster', joinHint(name)),
     ),
     ...unplannedMembers.map((name) =>
       doctorWarningFinding('members-differ', name, 'in the cluster, but not in the plan', remove),
     ),
   ];
-}
-
-/** The closed ports of a member that has not joined need no repair: they get the hint for joining it. */
-export function withJoinHints(found: readonly DoctorFinding[], health: Health): readonly DoctorFinding[] {
-  const differences = membershipProblems(health);
-  return found.map((each) => {
-    if (each.code !== 'unreachable') return each;
-    const member = health.plan.members.find(({ host, clientPort, peerPort }) =>
-      [clientPort, peerPort].some((port) => endpointText({ host, port }) === each.where),
-    );
-    const cause = differences.find(({ where }) => where === member?.name);
-    return cause === undefined ? each : { ...each, hint: cause.hint, command: cause.command };
-  });
 }
 
 export function memberProblems(health: Health): DoctorFinding[] {

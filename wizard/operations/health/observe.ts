@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { withTimeout } from '#cluster';
+import { ClusterError, withTimeout } from '#cluster';
 import { PkiError, pathExists } from '#pki';
 import { readLiveAccess } from '../../access/drift.js';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
@@ -20,6 +20,7 @@ import { kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { readRotationStage, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { listChanges } from '../apply/changes.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { observeServices } from '../service-findings.js';
 import { collectClusterStatus, isServing, type StatusReport } from '../status.js';
@@ -33,9 +34,10 @@ export async function observeHealth(workspace: Workspace, depth: HealthDepth): P
   // Before any request: comparing thousands of client kits would use up its timeout.
   const files = await observeFiles(workspace).catch(asUnreadable);
   const pendingInventory = observeInventory(workspace);
-  const [inventory, cluster, services, outdated, examination] = await Promise.all([
+  const [inventory, cluster, edits, services, outdated, examination] = await Promise.all([
     pendingInventory,
     observeMembers(workspace, pendingInventory).catch(asUnreadable),
+    'error' in files ? files : listChanges(workspace, { depth: 'quick' }, files.steps).catch(asUnreadable),
     observeServices(plan, workspace),
     findNewerCopy(workspace),
     depth === 'full' ? examine(workspace) : undefined,
@@ -46,6 +48,7 @@ export async function observeHealth(workspace: Workspace, depth: HealthDepth): P
     dir,
     cluster,
     files,
+    edits,
     inventory,
     services,
     isDeployed: await runtime.driver.isDeployed(dir),
@@ -62,7 +65,8 @@ export async function observeHealth(workspace: Workspace, depth: HealthDepth): P
 }
 
 function asUnreadable(error: unknown): Unreadable {
-  if (error instanceof PkiError || (error instanceof WizardError && error.code !== 'cancelled')) return { error };
+  if (error instanceof PkiError || error instanceof ClusterError) return { error };
+  if (error instanceof WizardError && error.code !== 'cancelled') return { error };
   throw error;
 }
 

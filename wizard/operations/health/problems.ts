@@ -1,6 +1,7 @@
 // The one list of problems that `status`, `doctor` and the menu show. Pure.
 
 import { join } from 'node:path';
+import { needsRenewal } from '../../certificates/inventory/entry.js';
 import { withExpiryFindings } from '../../doctor/expiry.js';
 import {
   type DoctorCode,
@@ -13,19 +14,20 @@ import {
 import { rotationFindings } from '../../doctor/rotation.js';
 import { serviceFindings } from '../service-findings.js';
 import { accessProblems } from './access.js';
+import { editProblems, withEditHints } from './edits.js';
 import { fileProblems } from './files.js';
 import { type Health, ifReadable } from './health.js';
-import { hostProblems, memberProblems, withJoinHints } from './members.js';
+import { hostProblems, memberProblems } from './members.js';
 import { upkeepProblems } from './upkeep.js';
 
 /** Errors first, then warnings, then notes. */
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
-  const { plan, dir, rotation } = health;
-  const examination = withJoinHints(health.examination ?? [], health);
+  const { plan, dir, rotation, examination = [] } = health;
   const files = ifReadable(health.files);
   const quick = [
     ...unreadableProblems(health),
     ...memberProblems(health),
+    ...editProblems(health),
     ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
     ...hostProblems(health),
     ...accessProblems(health),
@@ -34,13 +36,14 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...serviceFindings(plan, health.services),
   ];
   const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir);
-  return dedupeAndSortFindings(withOutdatedDir(withClockProblem(all, health, now), health));
+  const causes = withClockProblem(all, health, now);
+  return dedupeAndSortFindings(withOutdatedDir(withEditHints(causes, health), health));
 }
 
 /** Certificates that `apply` would replace, but for which there is a more precise finding. */
 function pathsReportedElsewhere({ dir, inventory, examination = [] }: Health): ReadonlySet<string> {
   const isClockBehind = inventory[0]?.standing === 'not-yet-valid';
-  const invalid = inventory.filter(({ standing }) => standing === 'expired' || isClockBehind);
+  const invalid = inventory.filter((entry) => needsRenewal(entry) || isClockBehind);
   return new Set([...examination.map(({ where }) => where), ...invalid.map(({ where }) => join(dir, where))]);
 }
 
@@ -85,6 +88,8 @@ const comparedWithDir: readonly DoctorCode[] = [
   'access-differs',
   'certificate-without-user',
   'control-plane-outdated',
+  'edit-pending',
+  'edit-refused',
   'file-differs',
   'host-outdated',
   'members-differ',

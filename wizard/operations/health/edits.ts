@@ -1,0 +1,68 @@
+// Edits of the plan that are not in effect. Pure.
+
+import { isDeepStrictEqual } from 'node:util';
+import { endpointText } from '../../certificates/verify/live.js';
+import {
+  applyLive,
+  type DoctorFinding,
+  doctorAdvisoryFinding,
+  doctorInfoFinding,
+  withHint,
+} from '../../doctor/finding.js';
+import { clientUrl, type Member } from '../../plan/plan.js';
+import type { Change } from '../apply/change.js';
+import { areOperational } from '../status.js';
+import { type Health, ifReadable } from './health.js';
+
+/** Files, hosts, stopped members, the member list, auth and permissions have findings of their own, with released codes. */
+function hasOwnFinding({ kind, action, outcome, warning }: Change, health: Health): boolean {
+  const report = ifReadable(health.cluster)?.report;
+  if (outcome === 'refused') return action === 'remove' && report?.unplannedMembers !== undefined;
+  switch (kind) {
+    case 'files':
+    case 'auth':
+      return true;
+    case 'role':
+      return action !== 'remove';
+    case 'user':
+      return action !== 'remove' || ifReadable(health.missingUsers)?.length !== 0;
+    case 'member':
+      if (warning !== undefined) return false;
+      if (ifReadable(health.files)?.startedBeforeMove) return true;
+      return report === undefined || !areOperational(report.members) || health.pendingOnHosts.length > 0;
+    default:
+      return false;
+  }
+}
+
+function changeProblem({ subject, effect, outcome, hint, warning }: Change): DoctorFinding {
+  if (outcome === 'refused') return doctorAdvisoryFinding('edit-refused', subject, effect, hint);
+  if (outcome === 'manual') return doctorAdvisoryFinding('edit-pending', subject, effect, hint);
+  return doctorAdvisoryFinding('edit-pending', subject, `change pending (${warning ?? effect})`, applyLive);
+}
+
+export function editProblems(health: Health): DoctorFinding[] {
+  const { edits } = health;
+  if (!('error' in edits)) return edits.changes.filter((change) => !hasOwnFinding(change, health)).map(changeProblem);
+  if ('error' in health.files) return [];
+  const what = `not compared with the cluster: ${edits.error.message}`;
+  return [doctorInfoFinding('edits-unknown', 'the plan', what, edits.error.hint)];
+}
+
+/** Replaces the hints that a pending edit makes misleading. */
+export function withEditHints(found: readonly DoctorFinding[], { plan, edits }: Health): readonly DoctorFinding[] {
+  if ('error' in edits) return found;
+  const isMoved = (planned: Member): boolean =>
+    edits.live.serving.some(({ member }) => member.name === planned.name && clientUrl(member) !== clientUrl(planned));
+  // A member that has yet to join, or to move to its new address, needs no repair.
+  const awaited = [...edits.added, ...plan.members.filter(isMoved)].flatMap(({ name, host, clientPort, peerPort }) => [
+    name,
+    endpointText({ host, port: clientPort }),
+    endpointText({ host, port: peerPort }),
+  ]);
+  const refusal = edits.changes.find(({ outcome }) => outcome === 'refused')?.hint;
+  const wouldBeRefused = ({ command }: DoctorFinding): boolean => isDeepStrictEqual(command, ['apply', '--live']);
+  return found
+    .map((each) => (each.code === 'unreachable' && awaited.includes(each.where) ? withHint(each, applyLive) : each))
+    .map((each) => (refusal !== undefined && wouldBeRefused(each) ? withHint(each, refusal) : each));
+}
