@@ -39,6 +39,17 @@ export function observeSilently(t: ExecutionContext, cluster: TestCluster): Prom
     now: () => new Date(),
     passphrases: noPassphrases,
     confirm: fail,
+    report: {
+      say: fail,
+      progress: fail,
+      endProgress() {},
+      done: fail,
+      detail: fail,
+      warn: fail,
+      hint: fail,
+      sayOnce: fail,
+      warnOnce: fail,
+    },
     say: fail,
     progress: fail,
   };

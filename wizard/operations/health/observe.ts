@@ -18,6 +18,7 @@ import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { signingKeyFingerprint } from '../../workspace/dir-copy.js';
 import { kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { readRotationStage, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
+import { silentReporter } from '../../workspace/session.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { listChanges } from '../apply/changes.js';
@@ -29,7 +30,10 @@ import { observeFiles } from './files.js';
 import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
 
 /** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
-export async function observeHealth(workspace: Workspace, depth: HealthDepth): Promise<Health> {
+export async function observeHealth(given: Workspace, depth: HealthDepth): Promise<Health> {
+  // Logins to hosts would report their progress.
+  const { say, progress } = silentReporter;
+  const workspace: Workspace = { ...given, report: silentReporter, say, progress };
   const { plan, dir, now, runtime, signal } = workspace;
   // Before any request: comparing thousands of client kits would use up its timeout.
   const files = await observeFiles(workspace).catch(asUnreadable);
@@ -112,7 +116,7 @@ async function hasKubernetesData({ plan, dir, signal }: Workspace): Promise<bool
 async function findNewerCopy(workspace: Workspace): Promise<Finding | undefined> {
   if (workspace.plan.admins === undefined) return undefined;
   const { checkForNewerCopy } = await import('../sharing/share.js');
-  return checkForNewerCopy({ ...workspace, say: () => {}, progress: () => {} }, workspace.plan);
+  return checkForNewerCopy(workspace, workspace.plan);
 }
 
 async function examine(workspace: Workspace): Promise<readonly DoctorFinding[]> {
