@@ -18,10 +18,18 @@ export const questionColumns = (): number => process.stderr.columns ?? Number.PO
 /** Breaks a text between words; inquirer would break it inside of them. @param indent how many columns of each line are taken */
 export const wrapQuestion = (text: string, indent = 0): string => wrapText(text, questionColumns() - indent);
 
+/** From the program to the value of `--dir`, with no punctuation or other command between them. */
+const commandOnDir =
+  /\(?(?:npx quorate|npm start --|quorate)(?: (?!quorate |npm )\S*[^\s,;:])+? --dir (?:\\'|'[^']*'|\S)+/;
+const wordOrCommand = new RegExp(`(?<=^| )(?:${commandOnDir.source}|[^ ]*)`, 'g');
+
+/** A command with `--dir` counts as one word: pasted with a line break, it would act on the default DIR. */
+const wordsOf = (line: string): readonly string[] => line.match(wordOrCommand) ?? [];
+
 function wrapLine(line: string, columns: number, indent: string): readonly string[] {
   if (widthOf(line) <= columns) return [line];
   const [margin = ''] = /^ */.exec(line) ?? [];
-  return joined(line.slice(margin.length).split(' '), columns - margin.length, indent).map((part) => margin + part);
+  return joined(wordsOf(line.slice(margin.length)), columns - margin.length, indent).map((part) => margin + part);
 }
 
 /**

@@ -23,6 +23,11 @@ test('a command at the end of a message is set apart, and not broken', (t) => {
   t.is(layOutMessage('hint: quorate init asks again', page), 'hint: quorate init\nasks again');
 });
 
+test('a command within a sentence is not separated from its --dir', (t) => {
+  for (const command of ['quorate cert renew --dir prod', "npx quorate up --dir 'a b'", 'npm start -- up --dir a'])
+    t.is(layOutMessage(`run ${command}, then  wait`, page), `run\n${command},\nthen  wait`);
+});
+
 test('times are shown to the minute, except where they are copied', (t) => {
   t.is(shortenTimes('until 2030-01-02T03:04:05.678Z.'), 'until 2030-01-02 03:04 UTC.');
   for (const text of ['--until 2030-01-02T03:04:05Z', 'backups/2030-01-02T03:04:05Z', '2030-01-02T03:04:05Z.db'])
