@@ -1,10 +1,17 @@
-import type { Agent } from 'node:http';
+import type { RequestOptions } from 'node:https';
+import { checkServerIdentity } from 'node:tls';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
 import { hostOfUrl, isLoopback } from '../plan/address.js';
 
-/** The agent for one request: through this proxy, or that of HTTPS_PROXY and NO_PROXY, or a direct connection of its own. */
-export function proxyAgentFor(url: string, proxy?: string): Agent | false {
-  const chosen = proxy ?? (isLoopback(hostOfUrl(new URL(url))) ? '' : getProxyForUrl(url));
-  return chosen === '' ? false : new HttpsProxyAgent(chosen);
+/** Sends one request through this proxy, or that of HTTPS_PROXY and NO_PROXY, or on a direct connection of its own. */
+export function proxyOptionsFor(url: string, proxy?: string): RequestOptions {
+  const host = hostOfUrl(new URL(url));
+  const chosen = proxy ?? (isLoopback(host) ? '' : getProxyForUrl(url));
+  if (chosen === '') return { agent: false };
+  return {
+    agent: new HttpsProxyAgent(chosen),
+    // The agent does not pass an IP address on to TLS, which would then verify the proxy's name or `localhost`.
+    checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
+  };
 }

@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
 import { readAtMost } from '../../text/input.js';
-import { proxyAgentFor } from '../proxy.js';
+import { proxyOptionsFor } from '../proxy.js';
 
 const timeoutMs = 30_000;
 const maxResponseBytes = 1024 * 1024;
@@ -36,7 +36,7 @@ export function sendPortalRequest(
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-      agent: proxyAgentFor(url),
+      ...proxyOptionsFor(url),
       // If its CA is not known here yet, the key is compared instead.
       rejectUnauthorized: pin === undefined && !isSigned,
     };

@@ -1,6 +1,6 @@
 import { request } from 'node:https';
 import { readAtMost } from '../../text/input.js';
-import { proxyAgentFor } from '../proxy.js';
+import { proxyOptionsFor } from '../proxy.js';
 
 const maxResponseBytes = 1024 * 1024;
 
@@ -23,7 +23,7 @@ export const providerFetch =
       const options = {
         method,
         headers: Object.fromEntries(new Headers(headers)),
-        agent: proxyAgentFor(url, proxy),
+        ...proxyOptionsFor(url, proxy),
         ca,
         signal,
       };
