@@ -1,4 +1,5 @@
 import { WizardError } from '../../errors/errors.js';
+import { isIpAddress } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { readMemberPid } from '../../workspace/pid-files.js';
@@ -38,7 +39,9 @@ export async function checkNewPorts(
   { name, host, listen, clientPort, peerPort }: Member,
   before: Member,
 ): Promise<void> {
-  const own = host === before.host ? [before.clientPort, before.peerPort] : [];
+  // With `listen` or a DNS name, the new host may stand for the socket that the member has now.
+  const mayKeepSocket = host === before.host || listen !== undefined || ![host, before.host].every(isIpAddress);
+  const own = mayKeepSocket ? [before.clientPort, before.peerPort] : [];
   for (const port of [clientPort, peerPort]) {
     const finding = own.includes(port) ? undefined : await probePort(listen ?? host, port);
     if (finding === undefined) continue;
