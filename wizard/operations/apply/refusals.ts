@@ -27,8 +27,7 @@ const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const { plan, dir } = workspace;
   const written = (await mapConcurrent(plan.members, ({ name }) => readWrittenMember(dir, name))).find(Boolean);
-  // Another tool may take the members over.
-  if (written === undefined || !workspace.runtime.layout.hasMemberFiles) return {};
+  if (written === undefined) return {};
   const { run, variables } = written;
   const { driver } = runtimeFor({ ...plan, cluster: { ...plan.cluster, run } });
   const name = variables.get('ETCD_INITIAL_CLUSTER_TOKEN');
@@ -37,6 +36,8 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   if (changedFields(plan, identity).length === 0) return identity;
   // Released versions wrote such edits to DIR, so the hosts know better.
   if (await driver.isDeployed(dir)) return { ...identity, ...(await driver.installedAs?.(workspace)) };
+  // Another tool may take over the members that Quorate has not started.
+  if (!workspace.runtime.layout.hasMemberFiles && run !== 'local') return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};
   if ((await observeLiveMembers(workspace)).serving.length > 0) return identity;
   return (await driver.startedMembers(dir)).length > 0 ? { name } : {};
