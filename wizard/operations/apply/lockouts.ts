@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
-import { canonicalHost, hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { memberFiles, memberFolder } from '../../workspace/layout.js';
@@ -37,7 +37,12 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
   const url = new URL(only ?? clientUrl(await withWrittenAddress(workspace.dir, member)));
   const change = automaticChange('member', 'change', `address of ${name}`, `clients connect to ${clientUrl(member)}`);
   const resend = 'send the users their updated kits';
-  if (httpsPortOf(url) !== clientPort)
+  // Certificates always have the loopback addresses, and may keep others, but the member listens on only one.
+  const hasLeftAddress =
+    member.listen === undefined &&
+    [member.host, hostOfUrl(url)].every(isIpAddress) &&
+    canonicalHost(member.host) !== canonicalHost(hostOfUrl(url));
+  if (httpsPortOf(url) !== clientPort || hasLeftAddress)
     return [
       {
         ...change,

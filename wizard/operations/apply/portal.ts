@@ -1,6 +1,7 @@
 // The fourth phase of an apply: the portal.
 
 import { join } from 'node:path';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
@@ -29,13 +30,18 @@ async function controlsPortal({ dir, runtime }: Workspace, { member, host }: Por
 const hasSurplusPortal = async ({ plan: { portal }, dir }: Workspace): Promise<boolean> =>
   (portal === undefined || portal.member !== undefined) && isBackgroundPortalAlive(dir);
 
+const portalRemoval: Change = {
+  ...automaticChange('portal', 'remove', 'portal', 'is stopped, and its keys are retired'),
+  warning: "kits from the portal can't renew any more, and will be locked out when they expire",
+};
+
 export async function listPortalChanges(workspace: Workspace): Promise<readonly Change[]> {
   const { plan, dir } = workspace;
   const { portal } = plan;
   const stop = (await hasSurplusPortal(workspace))
     ? [automaticChange('portal', 'remove', 'portal on this machine', 'is stopped')]
     : [];
-  if (portal === undefined) return stop;
+  if (portal === undefined) return (await findExistingPortalFolder(plan, dir)) === undefined ? stop : [portalRemoval];
   const url = portalUrl(portal);
   const before = (await readPortalTarget(plan, dir))?.url ?? url;
   if (before === url && (await isPortalRunning(plan, workspace))) return stop;
