@@ -162,7 +162,14 @@ export {
   keyTypes,
   shortFingerprint,
 } from './x509/keys.js';
-export { looksLikeHost, parseSubtree, permitsName, type Subtree } from './x509/name-constraints.js';
+export {
+  looksLikeHost,
+  parseSubtree,
+  permitsName,
+  permittedSubtreeIds,
+  type Subtree,
+  subtreeId,
+} from './x509/name-constraints.js';
 export { checkName, type NameKind, type SubjectName } from './x509/names.js';
 export {
   type CustomProfile,

@@ -133,6 +133,17 @@ export const permittedDomains = (authority: Issuer): string[] =>
     each.kind === 'dns' && each.domain !== '' ? [each.domain.replace(/^\./, '')] : [],
   );
 
+/** Equal for equal subtrees, however they are written. */
+export const subtreeId = (subtree: Subtree): string =>
+  subtree.kind === 'dns' ? `dns ${subtree.value}` : `ip ${networkOctets(subtree).toString('hex')}`;
+
+/** The `subtreeId` of each domain and network that a CA is restricted to. */
+export const permittedSubtreeIds = (authority: Issuer): string[] =>
+  (constraintsOf(authority)?.permitted ?? []).flatMap((each) => {
+    if (each.kind === 'dns') return `dns ${each.domain}`;
+    return each.kind === 'ip' ? `ip ${each.octets.toString('hex')}` : [];
+  });
+
 /** Whether subjects must begin with certain attributes, such as `DC=corp`. @throws DerError */
 export const restrictsSubjects = (authority: Issuer): boolean =>
   constraintsOf(authority)?.permitted.some(({ kind }) => kind === 'directory') === true;

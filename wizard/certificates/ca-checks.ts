@@ -150,6 +150,12 @@ export function earlyExpiryWarnings(
   return [`the new CA expires on ${day}, before the present one, and a rotation can't be undone`];
 }
 
+/** Whether Quorate has created the root of DIR's signing CA. */
+export const hasOwnRoot = async (dir: string, { certificate, issuers }: AuthorityChain): Promise<boolean> =>
+  issuers.length === 0
+    ? isCreatedByQuorate(certificate)
+    : pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate));
+
 /** Warns if a rotation leaves a root that was created elsewhere. @param next undefined if Quorate creates it */
 export async function leavingRootWarnings(
   dir: string,
@@ -157,11 +163,7 @@ export async function leavingRootWarnings(
   next: AuthorityChain | undefined,
 ): Promise<readonly string[]> {
   const root = rootOf(present);
-  const isOwn =
-    present.issuers.length === 0
-      ? isCreatedByQuorate(root)
-      : await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate));
-  if (isOwn || (next !== undefined && haveSameKey(root, rootOf(next)))) return [];
+  if ((await hasOwnRoot(dir, present)) || (next !== undefined && haveSameKey(root, rootOf(next)))) return [];
   const target = next === undefined ? 'a self-signed CA' : `another root, ${rootOf(next).commonName}`;
   const advice =
     next === undefined && present.issuers.length > 0

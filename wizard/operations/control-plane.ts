@@ -84,7 +84,7 @@ export async function deliverToControlPlane(
       throw new WizardError('host-failed', what, { hint: 'set controlPlane.folder in the plan to another folder' });
     }
     await writeHostFiles(shell, folder, files, signal);
-    await recordControlPlaneCopy(dir, host);
+    await recordControlPlaneCopy(dir, host, folder);
     delivery.updated.push(host);
     const ca = present.get('ca.crt')?.toString();
     if (ca !== undefined && !files.some(({ content }) => content === ca)) delivery.withNewCa.push(host);

@@ -5,11 +5,12 @@ import type { CipherSuite, KeyType } from './plan.js';
 // Checks that the cipher suites work with the members' keys and with etcd.
 
 const kindOf = (keyType: KeyType): 'RSA' | 'ECDSA' => (keyType.startsWith('rsa') ? 'RSA' : 'ECDSA');
-const works = (suite: CipherSuite, keyType: KeyType): boolean => suite.startsWith(`TLS_ECDHE_${kindOf(keyType)}_`);
+export const worksWithKey = (suite: CipherSuite, keyType: KeyType): boolean =>
+  suite.startsWith(`TLS_ECDHE_${kindOf(keyType)}_`);
 
 /** Each suite is for one type of key. If none fits a member's key, all TLS 1.2 connections to it fail. */
 function pairFinding(suites: readonly CipherSuite[], keyType: KeyType): Finding | undefined {
-  if (suites.some((suite) => works(suite, keyType))) return undefined;
+  if (suites.some((suite) => worksWithKey(suite, keyType))) return undefined;
   const hint = `add TLS_ECDHE_${kindOf(keyType)}_WITH_AES_128_GCM_SHA256 to cluster.cipherSuites, or choose another keyType`;
   return { what: `none of the cipher suites works with a key of type ${keyType}`, hint };
 }

@@ -34,6 +34,8 @@ const copySchema = z.object({
   notAfter: z.iso.datetime(),
   /** The fingerprints of the trusted CAs. */
   trusts: z.array(z.string()),
+  /** Where it was uploaded to. Earlier releases did not record that. */
+  folder: z.string().optional(),
 });
 
 export type ControlPlaneCopy = z.infer<typeof copySchema>;
@@ -65,9 +67,10 @@ export async function currentControlPlaneCopy(dir: string): Promise<ControlPlane
 }
 
 /** Records that a host has what DIR/kubeadm contains now. */
-export async function recordControlPlaneCopy(dir: string, host: string): Promise<void> {
+export async function recordControlPlaneCopy(dir: string, host: string, folder?: string): Promise<void> {
   const copy = await currentControlPlaneCopy(dir);
-  if (copy !== undefined) await controlPlaneCopies.update(dir, (copies) => ({ ...copies, [host]: copy }));
+  if (copy !== undefined)
+    await controlPlaneCopies.update(dir, (copies) => ({ ...copies, [host]: { ...copy, folder } }));
 }
 
 /** Updates DIR/kubeadm, if `quorate kubeadm` has created it, from the API server's client kit. */
@@ -104,7 +107,10 @@ export async function outdatedControlPlaneHosts(plan: Plan, dir: string): Promis
   const current = hosts && (await currentControlPlaneCopy(dir));
   if (hosts === undefined || current === undefined) return [];
   const copies = (await controlPlaneCopies.read(dir)) ?? {};
-  return hosts.filter(
-    (host) => copies[host]?.serial !== current.serial || copies[host].trusts.join() !== current.trusts.join(),
-  );
+  const folder = controlPlaneFolder(plan);
+  const isCurrent = (copy: ControlPlaneCopy | undefined): boolean =>
+    copy?.serial === current.serial &&
+    copy.trusts.join() === current.trusts.join() &&
+    (copy.folder ?? folder) === folder;
+  return hosts.filter((host) => !isCurrent(copies[host]));
 }

@@ -80,7 +80,7 @@ export function compareCertificate(
   return { action: 'renew', because: `expires ${found.notAfter.toISOString()}` };
 }
 
-function requestMissing(user: string, path: string): WizardError {
+export function requestMissing(user: string, path: string): WizardError {
   const what = `missing certificate signing request of ${user}: ${path}`;
   const hint = `ask the user to run quorate user request ${user}, and copy ${user}.csr there; or remove "key: elsewhere" from the plan`;
   return new WizardError('files-refused', what, { hint });

@@ -22,7 +22,7 @@ export interface CopiedKeyPair {
 }
 
 /** A missing file is reported when it is copied. @throws WizardError `files-refused` */
-async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<void> {
+export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<void> {
   const read = async ({ from, path }: CopiedFile) =>
     (await readTextIfPresent(resolve(dir, from))) ?? readTextIfPresent(join(dir, path));
   const [certificate, key] = [await read(pair.certificate), await read(pair.key)];

@@ -20,6 +20,7 @@ import { applyPlanFiles } from './files.js';
 import { memberPhaseOf } from './members/phases.js';
 import { applyPortalPhase } from './portal.js';
 import { throwRefusals } from './refusals.js';
+import { applySurroundingsPhase } from './surroundings.js';
 
 /** An election after the last restart may still be going on. */
 const settleTimeoutMs = 15_000;
@@ -57,6 +58,7 @@ export async function applyChanges(
   if (incomplete !== undefined) throw incomplete;
   await applyPortalPhase(workspace);
   await reconcileUsersAndReport(workspace, workspace.plan);
+  await applySurroundingsPhase(workspace);
   return verifyApplied(workspace, planned);
 }
 

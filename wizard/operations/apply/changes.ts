@@ -4,7 +4,6 @@ import { basename } from 'node:path';
 import type { ApplyStep } from '../../apply/apply.js';
 import { computePendingSteps, stepSummary } from '../../apply/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
-import { requirePeerDomainKept } from '../../artifacts/members.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
@@ -15,13 +14,17 @@ import { findAddedMembers } from '../members/added.js';
 import type { LiveMembers } from '../members/live.js';
 import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../members/live.js';
 import { listAccessChanges } from './access.js';
+import { listAuthorityChanges } from './authority.js';
 import type { Change } from './change.js';
 import { automaticChange, isAutomatic, refusedChange, summarizeChanges } from './change.js';
+import { findRefusedInputs } from './inputs.js';
+import { listKeyTypeChanges } from './key-types.js';
 import { findLockouts } from './lockouts.js';
 import type { ChangeList, ListOptions } from './members/phase.js';
 import { memberPhaseOf } from './members/phases.js';
 import { listPortalChanges } from './portal.js';
 import { findMissingMembers, findRefusedEdits } from './refusals.js';
+import { listSurroundingChanges } from './surroundings.js';
 
 export interface PlannedApply extends ChangeList {
   readonly live: LiveMembers;
@@ -71,8 +74,14 @@ export async function listChanges(
 ): Promise<PlannedApply> {
   const { plan, dir, now, runtime } = workspace;
   const live = await observeLiveMembers(workspace);
-  const refused = [...(await findRefusedEdits(workspace, live)), ...(await findMissingMembers(workspace, live))];
-  if (refused.length > 0) return { changes: refused, unknown: [], live, added: [], steps: [] };
+  const refuse = (changes: readonly Change[]): PlannedApply => ({ changes, unknown: [], live, added: [], steps: [] });
+  const ofPki = options.depth === 'full' ? await listPkiChanges(workspace) : [];
+  const refused = [
+    ...(await findRefusedEdits(workspace, live)),
+    ...(await findMissingMembers(workspace, live)),
+    ...ofPki.filter(({ outcome }) => outcome === 'refused'),
+  ];
+  if (refused.length > 0) return refuse(refused);
   if (options.depth === 'full') await checkApplicable(workspace, live);
 
   const observed = {
@@ -80,6 +89,9 @@ export async function listChanges(
     added: await findAddedMembers(workspace, live),
     steps: steps ?? (await computePendingSteps(plan, dir, now())),
   };
+  const refusedInputs = await findRefusedInputs(workspace, observed.steps);
+  if (refusedInputs.length > 0) return refuse(refusedInputs);
+
   const phase = await memberPhaseOf(workspace, live);
   const [members, access] = await Promise.all([
     phase.list(workspace, { ...observed, ...options }),
@@ -92,6 +104,8 @@ export async function listChanges(
     ...(observed.steps.length + members.changes.length > 0 ? await findLockouts(workspace, live) : []),
     ...access.changes,
     ...(options.depth === 'full' ? await listPortalChanges(workspace) : []),
+    ...(options.depth === 'full' ? await listSurroundingChanges(workspace) : []),
+    ...ofPki,
   ];
   // Members that are about to be started explain why the store does not respond.
   const isExplained = live.list === undefined && members.changes.some(isAutomatic);
@@ -99,12 +113,15 @@ export async function listChanges(
   return { ...observed, changes, unknown: [...members.unknown, ...silent, ...(isExplained ? [] : access.unknown)] };
 }
 
-/** A broken cluster is for `quorate recover`. @throws WizardError `unhealthy`, `plan-refused`, `plan-differs` */
-async function checkApplicable({ plan, dir, runtime }: Workspace, live: LiveMembers): Promise<void> {
+async function listPkiChanges(workspace: Workspace): Promise<readonly Change[]> {
+  return [...(await listAuthorityChanges(workspace)), ...(await listKeyTypeChanges(workspace))];
+}
+
+/** A broken cluster is for `quorate recover`. @throws WizardError `unhealthy`, `plan-refused` */
+async function checkApplicable({ dir, runtime }: Workspace, live: LiveMembers): Promise<void> {
   rejectSplitCluster(live);
   if (await isReplacingData(dir))
     throw new WizardError('unhealthy', 'a restore was interrupted', { hint: [{ command: ['recover'] }] });
-  await requirePeerDomainKept(plan, dir);
   await runtime.driver.checkSettings?.(dir);
 }
 

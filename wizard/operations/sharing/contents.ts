@@ -33,7 +33,12 @@ export const sharedPaths: readonly string[] = [
 /** The copy that DIR last stored or pulled. An empty digest overrules the copies on the hosts. */
 export const lastDirCopySection = new StateSection(
   'dirCopy',
-  z.object({ sequence: z.int(), digest: z.string(), ancestors: z.array(z.string()).exactOptional() }),
+  z.object({
+    sequence: z.int(),
+    digest: z.string(),
+    ancestors: z.array(z.string()).exactOptional(),
+    recipients: z.array(z.string()).exactOptional(),
+  }),
 );
 
 export async function readLastDirCopy(dir: string): Promise<(CopyLineage & { readonly digest: string }) | undefined> {

@@ -119,7 +119,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   if (lacking.length === 0 && (await readDirCopyHeader(path))?.id === id) return;
 
   // First, so that the copy has this record, and no host is ever ahead of DIR.
-  await lastDirCopySection.write(dir, { sequence, digest, ancestors });
+  await lastDirCopySection.write(dir, { sequence, digest, ancestors, recipients: [...recipients] });
   const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
   const copy = signDirCopy(
     { cluster: plan.cluster.name, sequence, id, ancestors, by: author(), at: now().toISOString() },

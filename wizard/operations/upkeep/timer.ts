@@ -112,6 +112,25 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   await startTimer(options.plan);
 }
 
+/** The timer unit does not depend on the options of the service. */
+const plannedTimer = async (plan: Plan, dir: string): Promise<string> =>
+  (await unitsOf({ plan, dir, passphraseFile: undefined })).timer;
+
+const scheduleOf = (timer = ''): string | undefined => /^OnCalendar=.*/m.exec(timer)?.[0];
+
+/** Whether `upkeep.backups.everyHours` has changed since the timer was installed. */
+export async function hasOutdatedSchedule(plan: Plan, dir: string): Promise<boolean> {
+  if (!(await hasTimer(plan, dir))) return false;
+  return scheduleOf(await readTextIfPresent(unitPaths(plan).timer)) !== scheduleOf(await plannedTimer(plan, dir));
+}
+
+/** A stopped timer stays stopped. */
+export async function rescheduleTimer(plan: Plan, dir: string): Promise<void> {
+  await replaceFile(unitPaths(plan).timer, await plannedTimer(plan, dir), publicMode);
+  await systemctl('daemon-reload');
+  await systemctl('try-restart', timerUnitName(plan));
+}
+
 export async function startTimer(plan: Plan): Promise<void> {
   await tryToEnableLinger();
   await systemctl('enable', timerUnitName(plan));
