@@ -17,6 +17,7 @@ const interopPrefixes = [
   'wizard/portal/',
   'wizard/program/',
   'lifecycle/written-',
+  'edits/local',
 ];
 const interop = interopPrefixes.map((prefix) => tests(prefix.endsWith('/') ? `${prefix}**/*` : `${prefix}*`));
 // Files that would be in the main suite, but take about ten seconds or more each.

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Cluster } from '../cluster.js';
+import { add, remove, rename, reorder, set } from '../edit.js';
+import { type Kit, namesInStore, newKit, oldKit, request, responds } from '../observe.js';
+import type { Round, Topic } from '../row.js';
+
+/** A role that reads the keys below its name. */
+export const readerOf = (name: string) => ({ name, permissions: [{ access: 'read', prefix: `/${name}/` }] });
+
+const lacks = async (cluster: Cluster, kind: 'user' | 'role', name: string): Promise<void> =>
+  assert(!(await namesInStore(cluster, kind)).includes(name), `the store has the ${kind} ${name}`);
+
+async function isRemoved(cluster: Cluster, user: string): Promise<void> {
+  await lacks(cluster, 'user', user);
+  await request(cluster, oldKit(cluster, user), 'get /a/', 'rejected');
+}
+
+/** The password in a kit, on a connection with the certificate of app, which can't read /a/. */
+async function passwordOf(cluster: Cluster, user: string, { key }: Kit): Promise<Kit> {
+  const password = await readFile(join(dirname(key), `${user}.password`), 'utf8');
+  return { ...oldKit(cluster, 'app'), login: `${user}:${password.trim()}` };
+}
+
+const permissions = 'access.roles[mixed].permissions';
+
+const roles: Round = {
+  rows: [
+    { edits: [remove('access.roles', 'a')], outcome: 'refused', says: /access\.users\[\d+\]\.roles/ },
+    {
+      edits: [set(`${permissions}[0].access`, 'read')],
+      outcome: 'in effect',
+      check: responds('ann', { 'put /narrowed/ x': 'denied', 'get /narrowed/': 'allowed' }),
+    },
+    {
+      edits: [set(`${permissions}[1].prefix`, '/wide/part/')],
+      outcome: 'in effect',
+      check: responds('ann', { 'get /wide/rest': 'denied', 'get /wide/part/': 'allowed' }),
+    },
+    {
+      edits: [set(`${permissions}[2].key`, 'c'), set(`${permissions}[2].end`, 'e')],
+      outcome: 'in effect',
+      check: responds('ann', { 'get b': 'denied', 'get d': 'allowed', 'get f': 'denied' }),
+    },
+    {
+      edits: [rename(permissions, '3', '/after', 'key')],
+      outcome: 'in effect',
+      check: responds('ann', { 'get /before': 'denied', 'get /after': 'allowed' }),
+    },
+    { edits: [remove(permissions, '4')], outcome: 'in effect', check: responds('ann', { 'get /removed': 'denied' }) },
+    {
+      edits: [add(permissions, { access: 'write', key: '/added' })],
+      outcome: 'in effect',
+      check: responds('ann', { 'put /added x': 'allowed' }),
+    },
+    {
+      edits: [add('access.roles', readerOf('e')), add('access.users[bob].roles', 'e')],
+      outcome: 'in effect',
+      check: responds('bob', { 'get /e/': 'allowed' }),
+    },
+    {
+      edits: [remove('access.users[bob].roles', 'a')],
+      outcome: 'in effect',
+      check: responds('bob', { 'get /a/': 'denied' }),
+    },
+    {
+      edits: [remove('access.roles', 'b'), remove('access.users[bob].roles', 'b')],
+      outcome: 'in effect',
+      check: (cluster) => lacks(cluster, 'role', 'b'),
+    },
+    {
+      edits: [rename('access.roles', 'c', 'renamed'), rename('access.users[bob].roles', 'c', 'renamed')],
+      outcome: 'in effect',
+      check: (cluster) => lacks(cluster, 'role', 'c'),
+      keeps: responds('bob', { 'get /c/': 'allowed' }),
+    },
+    {
+      edits: [set('access.users[bob].until[d]', '2020-01-01')],
+      outcome: 'in effect',
+      check: responds('bob', { 'get /d/': 'denied' }),
+    },
+  ],
+};
+
+const users: Round = {
+  rows: [
+    {
+      edits: [set('access.users[ann].key', 'elsewhere')],
+      outcome: 'refused',
+      says: /key of user ann.*user request ann/s,
+    },
+    {
+      edits: [add('access.users', { name: 'gil', roles: ['a'] })],
+      outcome: 'in effect',
+      check: (cluster) => request(cluster, newKit(cluster, 'gil'), 'get /a/'),
+    },
+    {
+      edits: [remove('access.users', 'cy')],
+      outcome: 'in effect',
+      warns: /cy.* locks out/,
+      check: (cluster) => isRemoved(cluster, 'cy'),
+    },
+    {
+      edits: [rename('access.users', 'dee', 'dora')],
+      outcome: 'in effect',
+      async check(cluster) {
+        await isRemoved(cluster, 'dee');
+        await request(cluster, newKit(cluster, 'dora'), 'get /a/');
+      },
+    },
+    {
+      edits: [set('access.users[eve].password', true)],
+      outcome: 'in effect',
+      check: async (cluster) => request(cluster, await passwordOf(cluster, 'eve', newKit(cluster, 'eve')), 'get /a/'),
+      keeps: responds('eve', { 'get /a/': 'allowed' }),
+    },
+    {
+      edits: [set('access.users[fay].password', false)],
+      outcome: 'in effect',
+      check: async (cluster) =>
+        request(cluster, await passwordOf(cluster, 'fay', oldKit(cluster, 'fay')), 'get /a/', 'denied'),
+      keeps: responds('fay', { 'get /a/': 'allowed' }),
+    },
+    {
+      edits: [set('access.users[bob].until[d]', '2099-01-01')],
+      outcome: 'in effect',
+      check: responds('bob', { 'get /d/': 'allowed' }),
+    },
+    {
+      edits: ['access.roles', permissions, 'access.users', 'access.users[bob].roles'].map(reorder),
+      outcome: 'in effect',
+      keeps: responds('ann', { 'put /narrowed/ x': 'denied', 'get /after': 'allowed' }),
+    },
+  ],
+};
+
+export const accessTopic: Topic = {
+  title: 'users and roles',
+  initial: [
+    ...['a', 'b', 'c', 'd'].map((name) => add('access.roles', readerOf(name))),
+    add('access.roles', {
+      name: 'mixed',
+      permissions: [
+        { access: 'readwrite', prefix: '/narrowed/' },
+        { access: 'read', prefix: '/wide/' },
+        { access: 'read', key: 'a', end: 'g' },
+        { access: 'read', key: '/before' },
+        { access: 'read', key: '/removed' },
+      ],
+    }),
+    add('access.users', { name: 'ann', roles: ['mixed'] }),
+    add('access.users', { name: 'bob', roles: ['a', 'b', 'c', 'd'] }),
+    ...['cy', 'dee', 'eve'].map((name) => add('access.users', { name, roles: ['a'] })),
+    add('access.users', { name: 'fay', roles: ['a'], password: true }),
+  ],
+  rounds: [roles, users],
+};

@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { LocalSite } from '../lifecycle/local-site.js';
+import type { CommandLine, Output } from '../lifecycle/processes.js';
+import { bootServers, type Server } from '../servers/boot.js';
+import { withCommandHost } from '../servers/quorate.js';
+import { runHere } from '../wizard/cli/commands/quorate.js';
+
+export type SiteKind = 'local' | 'servers';
+
+/** Where a cluster runs. Hosts are numbered from 0. */
+export interface Site {
+  readonly kind: SiteKind;
+  /** None for members on this machine. */
+  readonly servers: readonly Server[];
+  /** At which members and the portal reach the administrator's machine. */
+  readonly adminAddress: string;
+  readonly clusterFields: object;
+  memberFields(host: number): object;
+  onAdminMachine(program: string, ...args: readonly string[]): CommandLine;
+  quorate(args: readonly string[]): Promise<Output>;
+}
+
+export async function localSite(t: ExecutionContext, folder: string, hostCount: number): Promise<Site> {
+  const site = await LocalSite.create(folder, join(folder, 'quorate'), hostCount);
+  t.teardown(() => site.close());
+  return {
+    kind: 'local',
+    servers: [],
+    adminAddress: '127.0.0.1',
+    clusterFields: {},
+    memberFields: site.memberFields,
+    onAdminMachine: site.onAdminMachine,
+    quorate: (args) => runHere(args),
+  };
+}
+
+export async function serverSite(t: ExecutionContext, hostCount: number): Promise<Site> {
+  const booted = withCommandHost(t, await bootServers(t, hostCount));
+  const servers: readonly Server[] = booted.servers;
+  return {
+    kind: 'servers',
+    servers,
+    adminAddress: '10.78.0.1',
+    clusterFields: { run: 'systemd', ssh: { config: booted.sshConfig } },
+    memberFields: (host) => ({ host: servers[host]?.address, clientPort: 2379, peerPort: 2380 }),
+    onAdminMachine: booted.admin,
+    quorate: (args) => booted.runCommand(args),
+  };
+}

@@ -1,0 +1,22 @@
+import type { Topic } from './row.js';
+import { accessTopic } from './rows/access.js';
+import { authorityTopic } from './rows/authority.js';
+import { certificatesTopic } from './rows/certificates.js';
+import { clusterTopic } from './rows/cluster.js';
+import { hostsTopic } from './rows/hosts.js';
+import { membersTopic } from './rows/members.js';
+import { portalTopic } from './rows/portal.js';
+import { signInTopic } from './rows/sign-in.js';
+import { upkeepTopic } from './rows/upkeep.js';
+
+export const topics: readonly Topic[] = [
+  clusterTopic,
+  membersTopic,
+  accessTopic,
+  certificatesTopic,
+  authorityTopic,
+  upkeepTopic,
+  portalTopic,
+  signInTopic,
+  hostsTopic,
+];
