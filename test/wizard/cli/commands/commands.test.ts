@@ -31,7 +31,8 @@ test('init from a plan file, plan, apply and init again agree on one DIR', async
   const plan = await quorate(['plan', '--dir', dir]);
   t.deepEqual([plan.code, plan.stdout], [0, '']);
   const apply = await quorate(['apply', '--dir', dir]);
-  t.deepEqual([apply.code, apply.stderr], [0, `${dir} is up to date\n`]);
+  t.is(apply.code, 0);
+  t.regex(apply.stderr, /^no file in .* needs a change\nnot in effect yet: member m1 .*quorate apply --live --dir .*\n$/);
   const again = await quorate(['--dir', dir, '--yes']);
   t.deepEqual([again.code, again.stdout], [0, init.stdout]);
   t.regex(again.stderr, /using the existing plan .*quorate\.yaml\n/);
@@ -238,5 +239,5 @@ judge('script').test('a command finishes on a terminal that reports no size', as
     NO_COLOR: '',
   });
   t.false(failed);
-  t.regex(stdout.slice(0, 2_000), /^0 0\r\n.*is up to date/s);
+  t.regex(stdout.slice(0, 2_000), /^0 0\r\n.*made \d+ changes/s);
 });
