@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { connectAsRoot } from '../../../wizard/store/client.js';
+import { releasedMain } from '../../interop/released.js';
 import { mountNamespace, withMountNamespace } from '../../mounts.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { main, quorate } from '../cli/commands/quorate.js';
@@ -169,6 +170,9 @@ test("a member on another member's data, or another cluster's, names both and le
   );
   swap();
   cluster.writePlan((plan) => plan.replace('name: demo', 'name: other'));
+  t.regex((await up(cluster)).stderr, /cluster\.name: can't be changed/);
+  // 0.3.0 wrote the new name to DIR, after which it must still be possible to set it back.
+  execFileSync(process.execPath, [await releasedMain('0.3.0'), 'apply', '--dir', cluster.dir], { stdio: 'pipe' });
   const foreign = await up(cluster);
   t.is(foreign.code, 1);
   t.regex(

@@ -1,7 +1,8 @@
 // Edits of the plan that can't be applied to a cluster that exists.
 
 import { join } from 'node:path';
-import { listSubfolders } from '#pki';
+import { authorityState, listSubfolders } from '#pki';
+import { authorityArtifact } from '../../artifacts/desired.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
@@ -9,7 +10,7 @@ import type { Plan } from '../../plan/plan.js';
 import { peerUrl } from '../../plan/plan.js';
 import type { ClusterIdentity } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { membersFolder } from '../../workspace/layout.js';
+import { membersFolder, pkiFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import type { LiveMembers } from '../members/live.js';
 import { listEntryOf, observeLiveMembers } from '../members/live.js';
@@ -30,7 +31,7 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   if (written === undefined) return {};
   const { run, variables } = written;
   const { driver } = runtimeFor({ ...plan, cluster: { ...plan.cluster, run } });
-  const name = variables.get('ETCD_INITIAL_CLUSTER_TOKEN');
+  const name = await nameInUse(workspace, variables.get('ETCD_INITIAL_CLUSTER_TOKEN'));
   const engine = variables.has('ETCD_INITIAL_ACCESS_FILE') ? 'included' : 'etcd';
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
   if (changedFields(plan, identity).length === 0) return identity;
@@ -40,7 +41,15 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   if (!workspace.runtime.layout.hasMemberFiles && run !== 'local') return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};
   if ((await observeLiveMembers(workspace)).serving.length > 0) return identity;
-  return (await driver.startedMembers(dir)).length > 0 ? { name } : {};
+  return (await driver.inPlace?.hasData(dir)) ? { name } : {};
+}
+
+/** Released versions wrote a new name into the members' files. The CA still has the name that it can be set back to. */
+async function nameInUse({ plan, dir }: Workspace, written: string | undefined): Promise<string | undefined> {
+  if (written === plan.cluster.name) return written;
+  const ca = await authorityState(join(dir, pkiFolder));
+  const isOriginal = ca.state === 'whole' && ca.certificate.commonName === authorityArtifact(plan).commonName;
+  return isOriginal ? plan.cluster.name : written;
 }
 
 const changedFields = ({ cluster }: Plan, identity: ClusterIdentity) =>
