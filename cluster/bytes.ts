@@ -24,3 +24,8 @@ export function writeUint64(bytes: Buffer, value: number, at: number): void {
 
 export const readUint64 = (bytes: Buffer, at: number): number =>
   bytes.readUInt32BE(at) * two32 + bytes.readUInt32BE(at + 4);
+
+const zero = Buffer.of(0);
+
+/** The smallest key that is greater than `key`. */
+export const nextKeyAfter = (key: Uint8Array): Uint8Array => Buffer.concat([key, zero]);

@@ -6,7 +6,7 @@ import type { TableSource } from '../tables.js';
 export class KvProxy {
   readonly #options: KvOptions;
   #kv: Kv;
-  readonly range: Kv['range'] = (range, maxBytes) => this.#kv.range(range, maxBytes);
+  readonly range: Kv['range'] = (range, maxBytes, knownCount) => this.#kv.range(range, maxBytes, knownCount);
   readonly scan: Kv['scan'] = (range, maxBytes) => this.#kv.scan(range, maxBytes);
   readonly load: Kv['load'] = (found, range, maxBytes) => this.#kv.load(found, range, maxBytes);
   readonly changes: Kv['changes'] = (from) => this.#kv.changes(from);

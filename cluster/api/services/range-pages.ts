@@ -1,4 +1,5 @@
 import { strict as assert } from 'node:assert';
+import { nextKeyAfter } from '../../bytes.js';
 import { type Revision, revision } from '../../numbers.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { etcdserverpb } from '../../wire/generated/messages.js';
@@ -17,9 +18,6 @@ export const maxPageBytes = 1024 ** 2;
 const minPageKeys = 25;
 /** The maximum factor between the sizes of consecutive pages. */
 const maxGrowth = 8;
-
-const zero = Buffer.of(0);
-export const nextKeyAfter = (key: Uint8Array): Uint8Array => Buffer.concat([key, zero]);
 
 export const revisionOf = ({ revision: at }: Header): Revision => revision(Number(at));
 
@@ -81,7 +79,8 @@ export class RangePages implements PagedRange {
 
   readNext(): RangeResult | undefined {
     const began = performance.now();
-    const page = this.#runner.state.kv.range(this.#nextRange(), maxPageBytes);
+    const remaining = this.#progress && this.#progress.count - this.#progress.keys;
+    const page = this.#runner.state.kv.range(this.#nextRange(), maxPageBytes, remaining);
     this.#progress ??= { header: this.#runner.header(), count: page.count, parts: [], last: page, keys: 0, bytes: 0 };
     this.#progress.last = page;
     this.#progress.keys += page.kvs.length;

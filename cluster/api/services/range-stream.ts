@@ -1,3 +1,4 @@
+import { nextKeyAfter } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import type { Revision } from '../../numbers.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
@@ -8,7 +9,7 @@ import { type Header, keyValueMessage } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, StreamHandler } from '../context.js';
 import { keyValuesBytes } from '../flow/result-size.js';
-import { nextKeyAfter, revisionOf } from './range-pages.js';
+import { revisionOf } from './range-pages.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 
@@ -42,12 +43,13 @@ function read(
   runner: RequestRunner,
   range: Range,
   context: CallContext,
+  knownCount?: number,
 ): Promise<RangeResult & { readonly header: Header }> {
   const { alarms, kv, permissions } = runner.state;
   return runner.read(context, (caller) => {
     alarms.checkRead();
     permissions.checkRead(caller, range);
-    const result = kv.range(range);
+    const result = kv.range(range, undefined, knownCount);
     context.unread.hold(keyValuesBytes(result.kvs), 'stream');
     return { ...result, header: runner.header() };
   });
@@ -66,11 +68,12 @@ async function* chunks(
 ): AsyncGenerator<Response> {
   const total = wanted.limit > 0 ? wanted.limit : Number.POSITIVE_INFINITY;
   let first: Header | undefined;
+  let remaining: number | undefined;
   let [key, sent, limit] = [wanted.key, 0, keysFirst];
   while (!context.signal.aborted) {
     const at: Revision = wanted.revision > 0 || first === undefined ? wanted.revision : revisionOf(first);
     const page = { ...wanted, key, revision: at, limit: Math.min(limit, total - sent) };
-    const { kvs, more, count, header } = await read(runner, page, context);
+    const { kvs, more, count, header } = await read(runner, page, context, remaining);
     first ??= header;
     const last = kvs.at(-1);
     const isLast = !more || last === undefined || sent + kvs.length >= total;
@@ -83,6 +86,7 @@ async function* chunks(
     }
     if (isLast) return;
     sent += kvs.length;
+    remaining = count - kvs.length;
     key = nextKeyAfter(last.key);
     limit = nextLimit(limit, bytes, chunkBytes);
   }

@@ -1,15 +1,9 @@
 import { strict as assert } from 'node:assert';
+import { nextKeyAfter } from '../../bytes.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { type FoundKey, mergeRuns, needsFullScan } from '../../store/index.js';
 import { type Header, keyValueMessage } from '../../wire/responses.js';
-import {
-  assembleResponse,
-  encodeRange,
-  maxPageBytes,
-  nextKeyAfter,
-  type PagedRange,
-  revisionOf,
-} from './range-pages.js';
+import { assembleResponse, encodeRange, maxPageBytes, type PagedRange, revisionOf } from './range-pages.js';
 import type { RequestRunner } from './request-runner.js';
 
 /** The most keys that one step scans or loads. */

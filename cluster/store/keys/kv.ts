@@ -85,11 +85,12 @@ export class Kv {
   /**
    * Throws ClusterError compacted, future-revision.
    * @param maxBytes ends the result, like a limit, after the key with which it reaches this size
+   * @param knownCount the number of keys in the range, if the previous page at the same revision has shown it
    */
-  range(op: Range, maxBytes?: number): RangeResult {
+  range(op: Range, maxBytes?: number, knownCount?: number): RangeResult {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
     this.#metrics.ranges += 1;
-    return this.#view.range(op, this.#revision, true, maxBytes);
+    return this.#view.range(op, this.#revision, true, maxBytes, knownCount);
   }
 
   /**

@@ -1,14 +1,14 @@
-import { keyToLatin1 } from '../../bytes.js';
+import { nextKeyAfter } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import { noLease, type Revision, revision } from '../../numbers.js';
 import type { Compare, KeyRange, KeyValue, Range, RangeResult } from '../../operations/kv.js';
 import type { FoundKey, History } from './history.js';
 import { boundsOf, type KeyTree } from './key-tree.js';
 import { filterAndSort, isAscendingKeyOrder, needsFullScan } from './ordering.js';
+import { PageCounts } from './page-counts.js';
 import { decodeKeyHead, decodeVersion, isLive, type KeyVersion } from './records.js';
 
 const none = new Uint8Array(0);
-const pagesMax = 64;
 
 /** Consecutive keys of a range. */
 export interface ScannedPage {
@@ -22,11 +22,7 @@ export interface ScannedPage {
 export class KvReader {
   readonly #keys: KeyTree;
   readonly #history: History;
-  /**
-   * Caches the number of remaining keys by the start of the next page, so that paginating one revision counts them
-   * once.
-   */
-  readonly #left = new Map<string, number>();
+  readonly #pageCounts = new PageCounts();
 
   constructor(keys: KeyTree, history: History) {
     this.#keys = keys;
@@ -34,7 +30,13 @@ export class KvReader {
   }
 
   /** `settled`: whether all changes of revision `latest` are made. */
-  range(op: Range, latest: Revision, settled = true, maxBytes = Number.POSITIVE_INFINITY): RangeResult {
+  range(
+    op: Range,
+    latest: Revision,
+    settled = true,
+    maxBytes = Number.POSITIVE_INFINITY,
+    knownCount?: number,
+  ): RangeResult {
     const at = op.revision > 0 ? op.revision : latest;
     if (op.countOnly) return { kind: 'range', kvs: [], more: false, count: this.count(op, at, latest) };
     const all = needsFullScan(op);
@@ -48,7 +50,9 @@ export class KvReader {
     const more = kvs.length < selected.length;
     if (all || !more) return { kind: 'range', kvs, more, count: found.length };
     const count =
-      settled && isAscendingKeyOrder(op) ? this.#countPage(op, kvs, at, latest) : this.count(op, at, latest);
+      settled && isAscendingKeyOrder(op)
+        ? this.#countPage(op, kvs, at, latest, knownCount)
+        : this.count(op, at, latest);
     return { kind: 'range', kvs, more, count };
   }
 
@@ -147,16 +151,13 @@ export class KvReader {
     return growth;
   }
 
-  #countPage(op: Range, kvs: readonly KeyValue[], at: Revision, latest: Revision): number {
-    const end = op.end === undefined ? '' : keyToLatin1(op.end);
-    const countKey = (start: string): string => `${at}/${start.length}/${start}${end}`;
-    const count = this.#left.get(countKey(keyToLatin1(op.key))) ?? this.count(op, at, latest);
+  #countPage(op: Range, kvs: readonly KeyValue[], at: Revision, latest: Revision, knownCount?: number): number {
+    // No client asks for this page, so its entry would only displace those of other clients.
+    if (knownCount !== undefined) this.#pageCounts.delete(op, at);
+    const count = knownCount ?? this.#pageCounts.get(op, at) ?? this.count(op, at, latest);
     const last = kvs.at(-1);
-    if (last !== undefined) this.#left.set(countKey(`${keyToLatin1(last.key)}\0`), count - kvs.length);
-    for (const oldest of this.#left.keys()) {
-      if (this.#left.size <= pagesMax) break;
-      this.#left.delete(oldest);
-    }
+    if (last !== undefined)
+      this.#pageCounts.set({ key: nextKeyAfter(last.key), end: op.end ?? none }, at, count - kvs.length);
     return count;
   }
 
