@@ -6,10 +6,26 @@ const mebibyte = 1024 ** 2;
 
 /**
  * Maximum number of concurrent calls per connection. Go clients send all calls on one connection, and queue further
- * ones. Also limits the running handlers of streams that were reset (CVE-2023-44487); nghttp2 limits how fast a client
- * may reset streams: 1000 at once and 33 per second.
+ * ones. Also limits the running handlers of streams that were reset (CVE-2023-44487).
  */
 export const maxCallsPerConnection = 4096;
+
+const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Number);
+
+/** Before Node.js 22.10, nghttp2 always ends a connection after 1000 stream resets, plus 33 per second. */
+export const canRaiseResetLimit = nodeMajor > 22 || (nodeMajor === 22 && nodeMinor >= 10);
+
+/**
+ * How many calls a connection may cancel. Cancelling is the normal way to end a watch or a lease renewal, so streams that
+ * got a response are exempt. Where nghttp2's limit is fixed, this one is just below it: the connection is then closed
+ * gracefully instead of with an error.
+ */
+export const cancellationLimit = canRaiseResetLimit
+  ? { burst: 10_000, perSecond: 500, exemptsAnsweredStreams: true }
+  : { burst: 800, perSecond: 33, exemptsAnsweredStreams: false };
+
+/** nghttp2 counts all resets alike, so its limit is above the number of calls that a member can serve. */
+const resetOptions = { streamResetBurst: 100_000, streamResetRate: 100_000 };
 
 /**
  * Limits of one connection. Node has suitable default limits for everything else (SETTINGS, PING, invalid frames,
@@ -26,6 +42,7 @@ export const sessionOptions = (streamsMax: number): ServerOptions & { readonly s
   // In MB, for responses that the client does not read. Above it new calls are refused, and running ones continue.
   // Node's default of 10 is less than one large range.
   maxSessionMemory: 256,
+  ...resetOptions,
 });
 
 export const unreadResponseLimits: UnreadResponseLimits = {

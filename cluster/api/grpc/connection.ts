@@ -1,17 +1,26 @@
-import { constants, type ServerHttp2Session } from 'node:http2';
+import { constants, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { remoteHostPort } from '../../address.js';
+import type { RateLimitedLog } from '../../logger.js';
 import { type ClientCertificate, type MethodKind, verifiedClientCertificate } from '../context.js';
+import { type Rate, TokenBucket } from '../flow/token-bucket.js';
 import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.js';
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
-import { connectionWindowBytes } from '../limits.js';
+import { cancellationLimit, canRaiseResetLimit, connectionWindowBytes } from '../limits.js';
 
 /** A long-running call that the server can abort. */
 interface LastingCall {
   readonly leaderRequired: boolean;
   abandon(status: Status): void;
 }
+
+/** The errors of a client that has disconnected abruptly. */
+const hangUpCodes = new Set(['ECONNRESET', 'EPIPE']);
+
+const cancellationHint = canRaiseResetLimit
+  ? "check the client's timeouts and retries"
+  : 'run the member with Node.js 22.10 or later, which allows more';
 
 export class Connection {
   readonly remote: string;
@@ -20,19 +29,32 @@ export class Connection {
   readonly #session: ServerHttp2Session;
   readonly #socket: Socket;
   readonly #lasting = new Map<LastingCall, MethodKind>();
+  readonly #log: RateLimitedLog;
+  readonly #cancellations: TokenBucket;
   #atWork = 0;
   #certificate: ClientCertificate | undefined;
   #certificateKnown = false;
 
   /** @param socket the session's socket. `session.socket` cannot be closed while data is waiting to be written. */
-  constructor(session: ServerHttp2Session, socket: Socket, held: UnreadResponseBudget, received: UnfinishedRequests) {
+  constructor(
+    session: ServerHttp2Session,
+    socket: Socket,
+    held: UnreadResponseBudget,
+    received: UnfinishedRequests,
+    log: RateLimitedLog,
+    cancellationRate: Rate = cancellationLimit,
+  ) {
+    this.#log = log;
+    this.#cancellations = new TokenBucket(cancellationRate);
     this.#session = session;
     this.#socket = socket;
     this.received = received.share();
     this.remote = remoteHostPort(socket);
     this.unread = held.forConnection(this.remote, () => this.destroy());
     session.once('close', () => this.unread.close());
-    session.on('error', () => {});
+    session.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
+      if (!hangUpCodes.has(code)) this.#logClosed(message);
+    });
     outliveGoaway(session);
     session.setLocalWindowSize(connectionWindowBytes);
   }
@@ -72,10 +94,28 @@ export class Connection {
     for (const [call, kind] of this.#lasting) if (which(call, kind)) call.abandon(status);
   }
 
+  /** Closes the connection if the client cancels this stream beyond `cancellationLimit`. Running calls continue. */
+  limitCancellation(stream: ServerHttp2Stream, isStreaming: boolean): void {
+    stream.on('close', () => {
+      if (!stream.aborted && stream.rstCode === constants.NGHTTP2_NO_ERROR) return;
+      if (cancellationLimit.exemptsAnsweredStreams && isStreaming && stream.headersSent) return;
+      if (this.#session.closed || this.#session.destroyed || this.#cancellations.take(performance.now())) return;
+      this.#logClosed('the client cancels too many calls', cancellationHint);
+      this.close();
+    });
+  }
+
+  #logClosed(reason: string, hint?: string): void {
+    this.#log.warn('closed a connection', { 'remote-addr': this.remote, reason, hint }, reason);
+  }
+
   /** Sends a PING, and closes the connection unless the client acknowledges it within `withinMs`. */
   ping(withinMs: number): void {
     if (this.#session.closed || this.#session.destroyed) return;
-    const timer = setTimeout(() => this.destroy(), withinMs);
+    const timer = setTimeout(() => {
+      this.#logClosed('the client did not acknowledge a keepalive ping');
+      this.destroy();
+    }, withinMs);
     this.#session.ping(() => clearTimeout(timer));
   }
 

@@ -9,11 +9,12 @@ import {
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
-import type { Logger } from '../../logger.js';
+import { type Logger, RateLimitedLog } from '../../logger.js';
 import { noMember } from '../../numbers.js';
 import { FrameReader } from '../../wire/grpc-frames.js';
 import type { ServedMethod } from '../context.js';
 import type { UnreadResponseLimits } from '../flow/stalls.js';
+import type { Rate } from '../flow/token-bucket.js';
 import {
   coalesceChunks,
   PartialRequest,
@@ -57,6 +58,7 @@ export interface GrpcServerOptions {
   /** Pings to clients; those that do not answer in time are disconnected. An interval of 0 disables pings. */
   readonly keepalive?: { readonly intervalMs: number; readonly timeoutMs: number };
   readonly heldLimits?: Partial<UnreadResponseLimits>;
+  readonly cancellationRate?: Rate;
   readonly receivedBytesMax?: number;
   /** How long a client of the JSON gateway may take to send a request body. */
   readonly bodyMs?: number;
@@ -91,6 +93,8 @@ export class GrpcServer {
   readonly #methods: ReadonlyMap<string, ServedMethod>;
   readonly #messageBytesMax: number;
   readonly #connections = new Set<Connection>();
+  readonly #log: RateLimitedLog;
+  readonly #cancellationRate: Rate | undefined;
   readonly #bodyMs: number;
   readonly #held: UnreadResponseBudget;
   readonly #received: UnfinishedRequests;
@@ -115,6 +119,8 @@ export class GrpcServer {
     this.settings = sessions.settings;
     this.#server = createServer(sessions);
     this.#held = new UnreadResponseBudget({ ...unreadResponseLimits, ...options.heldLimits }, logger);
+    this.#log = new RateLimitedLog(logger);
+    this.#cancellationRate = options.cancellationRate;
     this.#bodyMs = options.bodyMs ?? defaultBodyTimeoutMs;
     this.#received = new UnfinishedRequests(options.receivedBytesMax ?? maxPartialRequestBytes);
     const { slowLimits = defaultSlowThresholds } = options;
@@ -131,7 +137,6 @@ export class GrpcServer {
     if (intervalMs > 0)
       this.#pinging = setInterval(() => this.#ping(timeoutMs), Math.min(intervalMs, timerMsMax)).unref();
     this.#server.on('session', (session) => this.#admit(session, this.#accepted ?? session.socket));
-    this.#server.on('sessionError', () => {});
   }
 
   /** Handles a connection that uses HTTP/2, after the TLS handshake. */
@@ -186,7 +191,7 @@ export class GrpcServer {
   }
 
   #admit(session: ServerHttp2Session, socket: Socket): void {
-    const connection = new Connection(session, socket, this.#held, this.#received);
+    const connection = new Connection(session, socket, this.#held, this.#received, this.#log, this.#cancellationRate);
     this.#connections.add(connection);
     session.on('stream', (stream, headers, flags) => this.#begin(connection, stream, headers, flags));
     session.once('close', () => {
@@ -198,6 +203,7 @@ export class GrpcServer {
   #begin(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, flags: number): void {
     stream.on('error', () => {});
     const served = this.#methods.get(headers[':path'] ?? '');
+    connection.limitCancellation(stream, served !== undefined && served.kind !== 'unary');
     if (isGrpc(headers)) {
       const call = new GrpcCall(stream, headers, connection);
       if (served === undefined) call.end(unknownMethodStatus(call.path, this.#methods.keys()));

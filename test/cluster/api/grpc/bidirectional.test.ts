@@ -11,6 +11,7 @@ import { IncomingMessages } from '../../../../cluster/api/grpc/incoming-messages
 import { serveBidirectional } from '../../../../cluster/api/grpc/method-kinds.js';
 import { defaultSlowThresholds, SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
 import { ClusterError } from '../../../../cluster/errors.js';
+import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
 import { Metrics } from '../../../../cluster/metrics.js';
 import type { RequestOf, ResponseOf } from '../../../../cluster/wire/method.js';
 import { watchMethods } from '../../../../cluster/wire/services.js';
@@ -56,7 +57,13 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
     const call = new GrpcCall(
       stream,
       headers,
-      new Connection(session, session.socket, heldAnswers(), new UnfinishedRequests(1024 ** 2)),
+      new Connection(
+        session,
+        session.socket,
+        heldAnswers(),
+        new UnfinishedRequests(1024 ** 2),
+        new RateLimitedLog(silentLogger),
+      ),
     );
     latest = { call, session };
     void served.serve(

@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.js';
 import { GrpcCall } from '../../../../cluster/api/grpc/call.js';
 import { Connection } from '../../../../cluster/api/grpc/connection.js';
+import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
 import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
 
@@ -27,7 +28,13 @@ async function openCall(t: ExecutionContext): Promise<{ call: GrpcCall; stream: 
     call: new GrpcCall(
       incoming,
       headers,
-      new Connection(incoming.session, incoming.session.socket, heldAnswers(), new UnfinishedRequests(1024 ** 2)),
+      new Connection(
+        incoming.session,
+        incoming.session.socket,
+        heldAnswers(),
+        new UnfinishedRequests(1024 ** 2),
+        new RateLimitedLog(silentLogger),
+      ),
     ),
     stream,
   };

@@ -7,7 +7,7 @@ import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.j
 import { GrpcServer, type GrpcServerOptions } from '../../../../cluster/api/grpc/server.js';
 import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/http/origins.js';
 import { Listener } from '../../../../cluster/listener/listener.js';
-import { silentLogger } from '../../../../cluster/logger.js';
+import { type Logger, silentLogger } from '../../../../cluster/logger.js';
 import { TlsMaterial } from '../../../../cluster/tls/material.js';
 import { type TestAuthority, temporaryFolder } from '../../../certificates.js';
 import { startMember, type TestMember } from '../member.js';
@@ -18,12 +18,14 @@ export interface TestFront extends TestMember {
 
 export interface FrontOptions {
   readonly access?: Partial<OriginOptions>;
+  readonly logger?: Logger;
   readonly gatewayEnabled?: boolean;
   readonly requestBytesMax?: number;
   readonly streamsMax?: number;
   readonly receivedBytesMax?: number;
   readonly bodyMs?: number;
   readonly keepalive?: NonNullable<GrpcServerOptions['keepalive']>;
+  readonly cancellationRate?: NonNullable<GrpcServerOptions['cancellationRate']>;
   readonly heldLimits?: Partial<UnreadResponseLimits>;
   /** Mutual TLS; in the clear without. */
   readonly authority?: TestAuthority;
