@@ -19,6 +19,7 @@ import type {
 } from '../../operations/kv.js';
 import type { TableSource } from '../../tables.js';
 import { Compaction, latestRevision } from './compaction.js';
+import { DeletedRuns } from './deleted-runs.js';
 import { type FoundKey, History, LeasedKeys } from './history.js';
 import { KeyTree } from './key-tree.js';
 import {
@@ -49,6 +50,7 @@ interface Plan {
 export class Kv {
   readonly #history: History;
   readonly #keys: KeyTree;
+  readonly #deleted: DeletedRuns;
   readonly #view: KvReader;
   readonly #compaction: Compaction;
   readonly #leased: LeasedKeys;
@@ -63,7 +65,8 @@ export class Kv {
     const meta = tables('kv-meta');
     this.#history = new History(tables);
     this.#keys = new KeyTree(tables, meta);
-    this.#view = new KvReader(this.#keys, this.#history);
+    this.#deleted = new DeletedRuns(this.#keys);
+    this.#view = new KvReader(this.#keys, this.#history, this.#deleted);
     this.#metrics = options.metrics ?? new KeyMetrics();
     this.#compaction = new Compaction(meta, this.#keys, this.#history, this.#metrics.compaction);
     this.#leased = new LeasedKeys(tables);
@@ -259,6 +262,7 @@ export class Kv {
     this.#append(changeId, { tombstone: false, key: op.key, value, before, ...head });
     this.#keys.put(op.key, encodeKeyHead(head), true, old?.live);
     if (live) this.#leased.detach(old);
+    else this.#deleted.noteCreated(op.key);
     this.#leased.attach(head, op.key);
     return prevKv === undefined ? { kind: 'put' } : { kind: 'put', prevKv };
   }

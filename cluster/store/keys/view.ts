@@ -2,6 +2,7 @@ import { nextKeyAfter } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import { noLease, type Revision, revision } from '../../numbers.js';
 import type { Compare, KeyRange, KeyValue, Range, RangeResult } from '../../operations/kv.js';
+import type { DeletedRuns } from './deleted-runs.js';
 import type { FoundKey, History } from './history.js';
 import { boundsOf, type KeyTree } from './key-tree.js';
 import { filterAndSort, isAscendingKeyOrder, needsFullScan } from './ordering.js';
@@ -22,11 +23,13 @@ export interface ScannedPage {
 export class KvReader {
   readonly #keys: KeyTree;
   readonly #history: History;
+  readonly #deleted: DeletedRuns;
   readonly #pageCounts = new PageCounts();
 
-  constructor(keys: KeyTree, history: History) {
+  constructor(keys: KeyTree, history: History, deleted: DeletedRuns) {
     this.#keys = keys;
     this.#history = history;
+    this.#deleted = deleted;
   }
 
   /** `settled`: whether all changes of revision `latest` are made. */
@@ -97,7 +100,7 @@ export class KvReader {
       if (version !== undefined) yield foundAt(range.key, version);
       return;
     }
-    for (const [key, row] of this.#keys.range(boundsOf(range))) {
+    for (const [key, row] of this.#deleted.range(boundsOf(range), at)) {
       const version = this.#versionOf(row, at, latest);
       if (version !== undefined) yield foundAt(key, version);
     }
