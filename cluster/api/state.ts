@@ -54,7 +54,7 @@ export interface ReconfigurationPolicy {
 export interface ApiState {
   readonly consensus: Consensus;
   /** Handlers only apply read-only txns. */
-  readonly kv: Pick<Kv, 'revision' | 'compactedRevision' | 'range' | 'scan' | 'load' | 'keysOf' | 'apply'>;
+  readonly kv: Pick<Kv, 'revision' | 'compactedRevision' | 'range' | 'scan' | 'load' | 'compare' | 'keysOf' | 'apply'>;
   /** Resolves once compacted revisions are removed from the tables. */
   readonly compactionDone: (signal: AbortSignal) => Promise<void>;
   readonly auth: Auth;

@@ -9,6 +9,7 @@ export class KvProxy {
   readonly range: Kv['range'] = (range, maxBytes, knownCount) => this.#kv.range(range, maxBytes, knownCount);
   readonly scan: Kv['scan'] = (range, maxBytes) => this.#kv.scan(range, maxBytes);
   readonly load: Kv['load'] = (found, range, maxBytes) => this.#kv.load(found, range, maxBytes);
+  readonly compare: Kv['compare'] = (compare, at, maxKeys) => this.#kv.compare(compare, at, maxKeys);
   readonly changes: Kv['changes'] = (from) => this.#kv.changes(from);
   readonly apply = ((operation: Parameters<Kv['apply']>[0]) => this.#kv.apply(operation)) as Kv['apply'];
   readonly keysOf: Kv['keysOf'] = (lease) => this.#kv.keysOf(lease);

@@ -9,5 +9,6 @@ export {
   Revisions,
 } from './keys/revisions.js';
 export { checkOverlaps } from './keys/txn-check.js';
+export { checkRevision } from './keys/view.js';
 export { Backend, type BackendOptions } from './tables/backend.js';
 export type { StateView } from './tables/state-view.js';

@@ -1,4 +1,5 @@
 import { Reader, util, Writer } from 'protobufjs/minimal.js';
+import { asBuffer } from '../bytes.js';
 import { frameHeaderBytes } from './grpc-frames.js';
 
 /**
@@ -51,28 +52,47 @@ const framer =
     return frame;
   };
 
+/** Whole fields of a message, in one piece or in several. */
+export type EncodedFields = Uint8Array | readonly Uint8Array[];
+
+export const totalBytes = (pieces: readonly Uint8Array[]): number =>
+  pieces.reduce((sum, { length }) => sum + length, 0);
+
+/** Makes an encoded message the value of a field, without copying it. */
+export function embedMessage(fieldNumber: number, pieces: readonly Uint8Array[]): Uint8Array[] {
+  const lengthDelimited = 2;
+  const tag = (fieldNumber << 3) | lengthDelimited;
+  return [Writer.create().uint32(tag).uint32(totalBytes(pieces)).finish(), ...pieces];
+}
+
 /** A response that was encoded in parts. It can be read once, and frees each part as it is taken. */
 export class EncodedChunks {
   /** Includes the frame header. */
   readonly length: number;
-  /** In reverse order. */
-  readonly #parts: Buffer[];
+  /** In reverse order, as are the pieces of each. */
+  readonly #parts: Buffer[][];
 
-  /** @param parts encoded fields of one message, in order */
-  constructor(parts: readonly Uint8Array[]) {
-    this.length = parts.reduce((sum, { length }) => sum + length, frameHeaderBytes);
-    this.#parts = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length)).reverse();
+  /** @param parts the fields of one message, in order */
+  constructor(parts: readonly EncodedFields[]) {
+    this.length = frameHeaderBytes + totalBytes(parts.flat());
+    this.#parts = parts.map((part) => [part].flat().map(asBuffer).reverse()).reverse();
   }
 
+  /** Each buffer contains whole fields. */
   *takeFields(): Generator<Buffer> {
-    for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) yield part;
+    for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
+      if (part.length === 1) yield* part;
+      else yield Buffer.concat(part.splice(0).reverse());
+    }
   }
 
   *takeFrame(): Generator<Buffer> {
     const header = Buffer.alloc(frameHeaderBytes);
     header.writeUInt32BE(this.length - frameHeaderBytes, 1);
     yield header;
-    yield* this.takeFields();
+    for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
+      for (let piece = part.pop(); piece !== undefined; piece = part.pop()) yield piece;
+    }
   }
 
   whole(): Buffer {

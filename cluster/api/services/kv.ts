@@ -1,6 +1,5 @@
 import { revision } from '../../numbers.js';
-import type { Caller } from '../../operations/action.js';
-import type { DeleteRange, Operation, Put, Txn } from '../../operations/kv.js';
+import type { DeleteRange, Put, Txn } from '../../operations/kv.js';
 import { int64ToNumber } from '../../wire/fields.js';
 import { deleteRangeFromProto, putFromProto, txnFromProto } from '../../wire/requests.js';
 import { deleteRangeResponse, putResponse, txnResponse } from '../../wire/responses.js';
@@ -8,34 +7,15 @@ import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, Handlers } from '../context.js';
 import { estimateResultKeys, trackUnread } from '../flow/result-size.js';
 import { rangeHandler } from './range.js';
+import { onlyReads, readTxn } from './read-txn.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey, checkPut, checkTxn } from './validation.js';
-
-/** Whether a txn has no writes, so that it need not go through the log. */
-const onlyReads = ({ success, failure }: Txn): boolean => [...success, ...failure].every(reads);
-const reads = (operation: Operation): boolean =>
-  operation.kind === 'range' || (operation.kind === 'txn' && onlyReads(operation));
-
-/** Whether all reads of a txn are serializable. A txn with compares only is not. */
-function isSerializable({ success, failure }: Txn): boolean {
-  const operations = [...success, ...failure];
-  return operations.length > 0 && operations.every(isSerializableRead);
-}
-const isSerializableRead = (operation: Operation): boolean =>
-  operation.kind === 'range' ? operation.serializable : operation.kind === 'txn' && isSerializable(operation);
 
 /** Implements etcdserverpb.KV. */
 export function kvHandlers(
   runner: RequestRunner,
 ): Handlers<typeof kvMethods, 'range' | 'put' | 'deleteRange' | 'txn' | 'compact'> {
   const { state } = runner;
-  const { kv, permissions, alarms, txnOpsMax } = state;
-
-  const readAs = <Response>(
-    serializable: boolean,
-    context: CallContext,
-    read: (caller: Caller | undefined) => Response,
-  ) => (serializable ? runner.read(context, read) : runner.readLinearized(context, read));
 
   function write<Kind extends 'put' | 'delete-range' | 'txn'>(
     operation: Put | DeleteRange | Txn,
@@ -70,18 +50,10 @@ export function kvHandlers(
 
     async txn(request, context) {
       const txn = txnFromProto(request);
-      checkTxn(txn, txnOpsMax);
-      if (!onlyReads(txn)) {
-        const { result, header } = await write(txn, 'txn', context);
-        return txnResponse(result, header);
-      }
-      return readAs(isSerializable(txn), context, (caller) => {
-        alarms.checkRead();
-        permissions.checkTxn(caller, txn);
-        const result = kv.apply(txn);
-        trackUnread(result, context);
-        return txnResponse(result, runner.header());
-      });
+      checkTxn(txn, state.txnOpsMax);
+      if (onlyReads(txn)) return readTxn(runner, txn, context);
+      const { result, header } = await write(txn, 'txn', context);
+      return txnResponse(result, header);
     },
 
     async compact(request, context) {

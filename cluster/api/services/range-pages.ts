@@ -6,12 +6,14 @@ import { etcdserverpb } from '../../wire/generated/messages.js';
 import { EncodedChunks, type ResponseOf } from '../../wire/method.js';
 import { type Header, keyValueMessage, rangeResponse } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
+import { keyValuesBytes } from '../flow/result-size.js';
+import type { PagedRead } from './paged-read.js';
 import type { RequestRunner } from './request-runner.js';
 
 type Response = ResponseOf<typeof kvMethods.range>;
 
 /** Target time for reading one page, after which other work runs. */
-const pageMs = 0.5;
+export const pageMs = 0.5;
 /** Ends a page whose values are much larger than those before it. */
 export const maxPageBytes = 1024 ** 2;
 /** Also the size of the first page, when the time per key is unknown. */
@@ -21,21 +23,13 @@ const maxGrowth = 8;
 
 export const revisionOf = ({ revision: at }: Header): Revision => revision(Number(at));
 
-/** A range that is read in steps, with other work in between. */
-export interface PagedRange {
+export interface PagedRange extends PagedRead<Response> {
   /** Total time spent on reading and encoding. */
   readonly tookMs: number;
-  readonly isComplete: boolean;
-  /** The memory that it holds. */
-  readonly bytes: number;
-  /** The memory that it will need, if the remaining keys resemble those read so far. */
-  readonly estimatedBytes: number;
-  /** Returns the last page once the range is complete. @throws ClusterError compacted, future-revision */
-  readNext(): RangeResult | undefined;
-  /** Drops the pages that were read. */
-  restart(): void;
-  takeResponse(): Response | EncodedChunks;
 }
+
+/** The store, and the header of the response, whose revision is read unless the range names another. */
+export type RangeSource = Pick<RequestRunner, 'state' | 'header'>;
 
 interface Progress {
   /** As of the first page. */
@@ -51,14 +45,14 @@ interface Progress {
 /** Builds the response to a range in key order page by page, all at the revision of the first page. */
 export class RangePages implements PagedRange {
   tookMs = 0;
-  readonly #runner: RequestRunner;
+  readonly #source: RangeSource;
   readonly #range: Range;
   readonly #maxKeys: number;
   #pageKeys = minPageKeys;
   #progress: Progress | undefined;
 
-  constructor(runner: RequestRunner, range: Range) {
-    this.#runner = runner;
+  constructor(source: RangeSource, range: Range) {
+    this.#source = source;
     this.#range = range;
     this.#maxKeys = range.limit > 0 ? range.limit : Number.POSITIVE_INFINITY;
   }
@@ -77,11 +71,11 @@ export class RangePages implements PagedRange {
     return (bytes / keys) * Math.min(count, this.#maxKeys);
   }
 
-  readNext(): RangeResult | undefined {
+  readNext(): number {
     const began = performance.now();
     const remaining = this.#progress && this.#progress.count - this.#progress.keys;
-    const page = this.#runner.state.kv.range(this.#nextRange(), maxPageBytes, remaining);
-    this.#progress ??= { header: this.#runner.header(), count: page.count, parts: [], last: page, keys: 0, bytes: 0 };
+    const page = this.#source.state.kv.range(this.#nextRange(), maxPageBytes, remaining);
+    this.#progress ??= { header: this.#source.header(), count: page.count, parts: [], last: page, keys: 0, bytes: 0 };
     this.#progress.last = page;
     this.#progress.keys += page.kvs.length;
     if (!this.isComplete) {
@@ -93,7 +87,7 @@ export class RangePages implements PagedRange {
     this.tookMs += tookMs;
     const growth = Math.min(maxGrowth, Math.max(1 / maxGrowth, pageMs / tookMs));
     this.#pageKeys = Math.max(minPageKeys, Math.round(page.kvs.length * growth));
-    return this.isComplete ? page : undefined;
+    return this.isComplete ? keyValuesBytes(page.kvs) : 0;
   }
 
   restart(): void {

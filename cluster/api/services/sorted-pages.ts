@@ -3,8 +3,15 @@ import { nextKeyAfter } from '../../bytes.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { type FoundKey, mergeRuns, needsFullScan } from '../../store/index.js';
 import { type Header, keyValueMessage } from '../../wire/responses.js';
-import { assembleResponse, encodeRange, maxPageBytes, type PagedRange, revisionOf } from './range-pages.js';
-import type { RequestRunner } from './request-runner.js';
+import { keyValuesBytes } from '../flow/result-size.js';
+import {
+  assembleResponse,
+  encodeRange,
+  maxPageBytes,
+  type PagedRange,
+  type RangeSource,
+  revisionOf,
+} from './range-pages.js';
 
 /** The most keys that one step scans or loads. */
 const pageKeys = 500;
@@ -25,14 +32,14 @@ export class SortedPages implements PagedRange {
   tookMs = 0;
   bytes = 0;
   estimatedBytes = 0;
-  readonly #runner: RequestRunner;
+  readonly #source: RangeSource;
   readonly #range: Range;
   readonly #maxKeys: number;
   #steps: Generator<undefined, Finished> | undefined;
   #finished: Finished | undefined;
 
-  constructor(runner: RequestRunner, range: Range) {
-    this.#runner = runner;
+  constructor(source: RangeSource, range: Range) {
+    this.#source = source;
     this.#range = range;
     this.#maxKeys = range.limit > 0 ? range.limit : Number.POSITIVE_INFINITY;
   }
@@ -41,12 +48,12 @@ export class SortedPages implements PagedRange {
     return this.#finished !== undefined;
   }
 
-  readNext(): RangeResult | undefined {
+  readNext(): number {
     const began = performance.now();
     this.#steps ??= this.#read();
     this.#finished = this.#steps.next().value;
     this.tookMs += performance.now() - began;
-    return this.#finished?.last;
+    return keyValuesBytes(this.#finished?.last.kvs ?? []);
   }
 
   restart(): void {
@@ -61,9 +68,9 @@ export class SortedPages implements PagedRange {
   }
 
   *#read(): Generator<undefined, Finished> {
-    const header = this.#runner.header();
+    const header = this.#source.header();
     const range = { ...this.#range, revision: this.#range.revision > 0 ? this.#range.revision : revisionOf(header) };
-    const { count } = this.#runner.state.kv.range({ ...range, countOnly: true });
+    const { count } = this.#source.state.kv.range({ ...range, countOnly: true });
     const runs = yield* this.#scan(range, needsFullScan(range) ? count : Math.min(count, this.#maxKeys + 1));
     const selected = runs.reduce((sum, run) => sum + run.length, 0);
     const total = Math.min(selected, this.#maxKeys);
@@ -74,7 +81,7 @@ export class SortedPages implements PagedRange {
     const scannedBytes = this.bytes;
     for (let loaded = 0; ; ) {
       const page = { ...range, limit: Math.min(pageKeys, total - loaded) };
-      const kvs = this.#runner.state.kv.load(remaining, page, maxPageBytes);
+      const kvs = this.#source.state.kv.load(remaining, page, maxPageBytes);
       loaded += kvs.length;
       if (loaded === total) return { header, parts, last: { kind: 'range', kvs, more: total < selected, count } };
       const part = encodeRange({ kvs: kvs.map(keyValueMessage) });
@@ -90,7 +97,7 @@ export class SortedPages implements PagedRange {
     const runs: (readonly FoundKey[])[] = [];
     for (let [key, scanned] = [range.key, 0]; scanned < total; ) {
       if (scanned > 0) yield;
-      const page = this.#runner.state.kv.scan(
+      const page = this.#source.state.kv.scan(
         { ...range, key, limit: Math.min(pageKeys, total - scanned) },
         maxPageBytes,
       );

@@ -4,6 +4,7 @@ import { KeyMetrics } from '../../metrics.js';
 import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
 import type {
   Change,
+  Compare,
   DeleteRange,
   DeleteRangeResult,
   KeyRange,
@@ -30,7 +31,7 @@ import {
   type RevisionRecord,
   tombstone,
 } from './records.js';
-import { checkRevision, KvReader, type ScannedPage } from './view.js';
+import { type ComparedPage, checkRevision, KvReader, type ScannedPage } from './view.js';
 
 export interface KvOptions {
   /** Whether the lease exists and may be attached to keys. Default: no lease does. */
@@ -111,6 +112,12 @@ export class Kv {
     return this.#view.load(found, op, maxBytes);
   }
 
+  /** Evaluates a compare for up to `maxKeys` keys at a revision. Throws ClusterError compacted. */
+  compare(compare: Compare, at: Revision, maxKeys: number): ComparedPage {
+    checkRevision(at, this.#revision, this.compactedRevision);
+    return this.#view.compare(compare, at, this.#revision, maxKeys);
+  }
+
   /**
    * Number of keys in the range. `at` <= 0 means the latest revision. Throws ClusterError compacted, future-revision.
    */
@@ -184,7 +191,7 @@ export class Kv {
   }
 
   #plan(txn: Txn): Plan {
-    const succeeded = txn.compare.every((compare) => this.#view.holds(compare, this.#revision));
+    const succeeded = txn.compare.every((compare) => this.#view.compare(compare, this.#revision, this.#revision).holds);
     const branch = succeeded ? txn.success : txn.failure;
     const steps = branch.map((op) => {
       if (op.kind === 'txn') return this.#plan(op);

@@ -19,6 +19,13 @@ export interface ScannedPage {
   readonly lastKey: Uint8Array | undefined;
 }
 
+/** The result of a compare for the first keys of its range. */
+export interface ComparedPage {
+  readonly holds: boolean;
+  /** The first key that is left to compare; undefined when the result is final. */
+  readonly nextKey: Uint8Array | undefined;
+}
+
 /** Reads keys and values at a revision, which must be neither compacted nor in the future. */
 export class KvReader {
   readonly #keys: KeyTree;
@@ -123,13 +130,15 @@ export class KvReader {
   }
 
   /** A missing key has no value, and 0 for all other targets. For a range, every key must match. */
-  holds(compare: Compare, latest: Revision): boolean {
-    let some = false;
-    for (const found of this.versions(compare, latest, latest)) {
-      some = true;
-      if (!this.#matches(compare, found)) return false;
+  compare(compare: Compare, at: Revision, latest: Revision, maxKeys = Number.POSITIVE_INFINITY): ComparedPage {
+    let keys = 0;
+    for (const found of this.versions(compare, at, latest)) {
+      if (keys === maxKeys) return { holds: true, nextKey: found.key };
+      if (!this.#matches(compare, found)) return { holds: false, nextKey: undefined };
+      keys += 1;
     }
-    return some || (compare.against.target !== 'value' && this.#matches(compare, missing));
+    const holds = keys > 0 || (compare.against.target !== 'value' && this.#matches(compare, missing));
+    return { holds, nextKey: undefined };
   }
 
   #versionOf(row: Uint8Array, at: Revision, latest: Revision): KeyVersion | undefined {
