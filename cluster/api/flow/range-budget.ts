@@ -1,5 +1,5 @@
 import { ClusterError } from '../../errors.js';
-import type { Logger } from '../../logger.js';
+import { type Logger, RateLimitedLog } from '../../logger.js';
 import { closeStalled, type ResponseClient, stallRounds, type UnreadResponseLimits } from './stalls.js';
 
 /** The bytes reserved by a connection's small ranges, or by its large ones. */
@@ -13,6 +13,16 @@ interface Reservation {
   /** Consecutive checks in which the client has read nothing; undefined while the response is being built. */
   stalledRounds: number | undefined;
 }
+
+interface WaitingRange {
+  readonly bytes: number;
+  /** The number of checks at which it was waiting. */
+  rounds: number;
+  resolve(): void;
+  reject(error: Error): void;
+}
+
+const maxLoggedHolders = 5;
 
 /** Identifies a call and its connection. */
 export interface RangeCall {
@@ -29,10 +39,11 @@ export interface RangeCall {
 export class RangeBudget {
   readonly #limits: UnreadResponseLimits;
   readonly #logger: Logger;
+  readonly #waitLog: RateLimitedLog;
   readonly #reservations = new Map<RangeCall, Reservation>();
   readonly #lanes = new WeakMap<ResponseClient, { readonly small: Lane; readonly large: Lane }>();
   /** Bounded by the limit for calls per connection. */
-  readonly #waiting = new Map<RangeCall, { readonly bytes: number; resolve(): void; reject(error: Error): void }>();
+  readonly #waiting = new Map<RangeCall, WaitingRange>();
   /** The sum of all reservations, including `#excess`. */
   #bytes = 0;
   /** The reservation that does not fit. */
@@ -42,6 +53,7 @@ export class RangeBudget {
   constructor(limits: UnreadResponseLimits, logger: Logger) {
     this.#limits = limits;
     this.#logger = logger;
+    this.#waitLog = new RateLimitedLog(logger);
   }
 
   /** Creates or enlarges the call's reservation. Returns false, and changes nothing, if there is no room. */
@@ -65,7 +77,7 @@ export class RangeBudget {
   reserve(call: RangeCall, bytes: number): Promise<void> {
     this.release(call);
     if (this.tryReserve(call, bytes)) return Promise.resolve();
-    return new Promise((resolve, reject) => void this.#waiting.set(call, { bytes, resolve, reject }));
+    return new Promise((resolve, reject) => void this.#waiting.set(call, { bytes, rounds: 0, resolve, reject }));
   }
 
   /** Reports how much of a complete response is left to send. From the first report on, the client has to read. */
@@ -117,7 +129,25 @@ export class RangeBudget {
   #setExcess(reservation: Reservation | undefined): void {
     this.#excess = reservation;
     if (reservation === undefined) return;
-    this.#stallTimer ??= setInterval(() => this.#closeStalled(), this.#limits.stallMs / stallRounds).unref();
+    this.#stallTimer ??= setInterval(() => {
+      this.#logLongWaits();
+      this.#closeStalled();
+    }, this.#limits.stallMs / stallRounds).unref();
+  }
+
+  /** Slow readers are not disconnected, so the operator needs to know who they are. */
+  #logLongWaits(): void {
+    const waiting = [...this.#waiting.values()];
+    for (const range of waiting) range.rounds += 1;
+    if (!waiting.some(({ rounds }) => rounds > 1)) return;
+    const held = new Map<string, number>();
+    for (const [{ unread }, { bytes }] of this.#reservations)
+      held.set(unread.remote, (held.get(unread.remote) ?? 0) + bytes);
+    const holders = Array.from(held, ([remote, bytes]) => ({ 'remote-addr': remote, bytes }))
+      .sort((a, b) => b.bytes - a.bytes)
+      .slice(0, maxLoggedHolders);
+    const message = 'ranges are waiting for memory';
+    this.#waitLog.warn(message, { 'waiting-ranges': waiting.length, holders }, message);
   }
 
   #closeStalled(): void {

@@ -1,6 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { eventually } from '../../../eventually.js';
+import { RangeBudget } from '../../../../cluster/api/flow/range-budget.js';
+import { eventually, recordingLogger } from '../../../eventually.js';
 import { heldAnswers, readerOf } from './readers.js';
 
 const limits = { connectionBytes: 10, allBytes: 100 };
@@ -36,4 +37,23 @@ test('an unread response closes its connection, but one that is still being buil
   await eventually('a connection is closed', () => closed.length > 0);
   await waiting;
   t.deepEqual(closed, ['stalled']);
+});
+
+test('the log names the clients that hold the budget while a range waits for it', async (t) => {
+  const logger = recordingLogger();
+  const ranges = new RangeBudget({ ...limits, stallMs: 4 }, logger);
+  const large = { unread: readerOf('large') };
+  ranges.tryReserve({ unread: readerOf('small') }, 70);
+  ranges.tryReserve(large, 90);
+  const waiting = ranges.reserve({ unread: readerOf('waiting') }, 70);
+  await eventually('the warning', () => logger.lines.length > 0);
+  t.like(logger.lines[0]?.fields, {
+    'waiting-ranges': 1,
+    holders: [
+      { 'remote-addr': 'large', bytes: 90 },
+      { 'remote-addr': 'small', bytes: 70 },
+    ],
+  });
+  ranges.release(large);
+  await waiting;
 });
