@@ -3,7 +3,7 @@ import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { del, put } from '../../store/operations.js';
 import { connectTo, rangeCall } from '../flow/calls.js';
 import { startFront } from '../http/front.js';
-import { ask } from '../raw-calls.js';
+import { ask, statusText } from '../raw-calls.js';
 
 const list = rangeCall({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') });
 const keys = Array.from({ length: 300 }, (_, n) => `k${100 + n}`);
@@ -29,4 +29,18 @@ test('all pages of a range have the revision of its header', async (t) => {
     kvs.map(({ key, value }) => `${key}=${value}`),
     keys.map((key) => `${key}=old`),
   );
+});
+
+test('a compaction ends a running range at an explicit revision', async (t) => {
+  const front = await startFront(t);
+  const { kv } = front;
+  for (const key of keys) kv.apply(put(key, 'old'));
+  const range = kv.range.bind(kv);
+  kv.range = (...args) => {
+    kv.range = range;
+    queueMicrotask(() => kv.compact(kv.revision));
+    return range(...args);
+  };
+  const call = rangeCall({ key: Buffer.from('k'), rangeEnd: Buffer.from('l'), revision: kv.revision - 1 });
+  t.regex(statusText(await ask(connectTo(t, front), call)), /required revision has been compacted/);
 });
