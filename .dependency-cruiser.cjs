@@ -30,6 +30,7 @@ const layersByFolder = {
       'tables',
       'disk',
       'clock',
+      'turn-budget',
       'deadline',
       'process-limits',
       'given-files',

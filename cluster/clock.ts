@@ -1,3 +1,5 @@
+import { turnBudget } from './turn-budget.js';
+
 /** Stops the timer; further calls do nothing. */
 export type Cancel = () => void;
 
@@ -9,6 +11,8 @@ export interface Clock {
   after(delayMs: number, callback: () => void): Cancel;
   /** Runs after pending input was handled (setImmediate), so that work collects into batches. */
   immediate(callback: () => void): void;
+  /** Like `immediate`, for a step of long work: it waits for the time budget of a turn. */
+  paced(callback: () => void): void;
   /** Runs as a microtask: after the current callback, before any further input. */
   microtask(callback: () => void): void;
 }
@@ -25,6 +29,9 @@ export const systemClock: Clock = {
   },
   immediate(callback) {
     setImmediate(callback);
+  },
+  paced(callback) {
+    turnBudget.schedule(callback);
   },
   microtask(callback) {
     queueMicrotask(callback);

@@ -1,6 +1,6 @@
-import { setImmediate } from 'node:timers/promises';
 import { ClusterError } from '../errors.js';
 import type { StateView } from '../store/index.js';
+import { turnBudget } from '../turn-budget.js';
 
 /** The state at one index, implemented by the store's StateView. */
 export type ReadView = Pick<StateView, 'index' | 'table' | 'close'>;
@@ -10,6 +10,6 @@ export type VerifiableReadView = Pick<StateView, keyof ReadView | 'verify'>;
 
 /** Lets other work run. @throws ClusterError cancelled when the caller has disconnected */
 export async function yieldToEventLoop(signal: AbortSignal | undefined): Promise<void> {
-  await setImmediate();
+  await turnBudget.nextStep();
   if (signal?.aborted) throw new ClusterError('cancelled', 'the caller disconnected', { cause: signal.reason });
 }

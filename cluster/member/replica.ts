@@ -89,7 +89,6 @@ export class Replica {
     const onMembers = () => replica?.membersChanged();
     const deadlines = new LeaseDeadlines(() => options.clock.now());
     const inline = options.inlineState ?? false;
-    const { immediate } = options.clock;
     const state = await MemberState.open(dir, {
       tokens,
       leaseFollower: deadlines,
@@ -98,7 +97,7 @@ export class Replica {
       onMembers,
       metrics,
       inline,
-      immediate,
+      immediate: (callback) => options.clock.paced(callback),
     });
     try {
       // The log is created last: when it exists, the state is complete.

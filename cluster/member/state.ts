@@ -31,7 +31,7 @@ interface StateOptions {
   readonly onMembers?: () => void;
   /** See BackendOptions.inline. */
   readonly inline?: boolean;
-  /** See Clock.immediate. */
+  /** Schedules the steps of watchers that read the history; see Clock.paced. */
   readonly immediate: (callback: () => void) => void;
 }
 

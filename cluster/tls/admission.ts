@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { remoteAddressOf, remoteHostPort } from '../address.js';
 import type { Logger } from '../logger.js';
+import { turnBudget } from '../turn-budget.js';
 import {
   type CertificateId,
   cachedPeerChain,
@@ -181,7 +182,7 @@ export class TlsAdmissionControl {
     this.#holders = holders;
     let looked = 0;
     for (const [socket, chain] of this.#inside) {
-      if (++looked % sweepBatch === 0) await new Promise(setImmediate);
+      if (++looked % sweepBatch === 0) await turnBudget.nextStep();
       const refusal = this.#distrust(chain) ?? (withdrawn ? this.#orphaned(chain) : undefined) ?? this.#unsigned(chain);
       if (refusal !== undefined) this.#end(socket, refusal);
     }

@@ -69,6 +69,10 @@ export class SimulatedClock implements Clock {
     this.#at(0, callback);
   }
 
+  paced(callback: () => void): void {
+    this.#at(0, callback);
+  }
+
   microtask(callback: () => void): void {
     this.#at(0, callback);
   }

@@ -1,36 +1,31 @@
 import { ClusterError } from '../../errors.js';
+import { maxTurnMs, type TurnBudget, turnBudget } from '../../turn-budget.js';
 import type { CallContext } from '../context.js';
 import { type ReadQueue, UnreadResponses } from './unread-responses.js';
 
-/** How long small reads run before other work gets its turn. */
-const turnMs = 10;
-/** Longer reads count as large: one per event loop turn, followed by a pause. */
+/** After a longer read, the next one of its queue counts as long work. */
 const largeMs = 0.25;
-/** If more time passes between a large read and the end of that event loop turn, other work is active. */
-const noticedMs = 0.05;
-/** Pause for other work until the next large read. A put needs several event loop turns. */
-const restMs = 1;
 
 /**
- * Schedules reads, so that hundreds of them at once do not block other work. Large reads run one at a time, with pauses
- * while other work is active. Connections take turns, so a client with few requests does not wait behind one with many,
- * and a connection's new calls alternate with the pages of its started ranges. Connections with too many unread
- * responses must read them first.
+ * Schedules reads, so that hundreds of them at once do not block other work. Large reads wait for the turn budget;
+ * small ones run at once, for up to `maxTurnMs` in a turn. Connections take turns, so a client with few requests does not
+ * wait behind one with many, and a connection's new calls alternate with the pages of its started ranges. Connections
+ * with too many unread responses must read them first.
  */
 export class ReadScheduler {
   readonly #now: () => number;
+  readonly #budget: TurnBudget;
   /** Queues with waiting calls, by the size of their last read. Connections that are full are in neither set. */
   readonly #light = new Set<ReadQueue>();
   readonly #heavy = new Set<ReadQueue>();
   #spentMs = 0;
   #isScheduled = false;
-  /** Whether the pause after a large read is in progress. */
-  #isResting = false;
-  #restingSince = 0;
+  #awaitsBudget = false;
 
   /** @param now a monotonic clock in milliseconds */
-  constructor(now = (): number => performance.now()) {
+  constructor(now = (): number => performance.now(), budget: TurnBudget = turnBudget) {
     this.#now = now;
+    this.#budget = budget;
   }
 
   /**
@@ -40,8 +35,8 @@ export class ReadScheduler {
    */
   wait(context: CallContext, hasBegun = false): Promise<void> | undefined {
     const queue = queueOf(context, hasBegun);
-    if (this.#isFree(queue) && queue.waiting.length === 0 && (hasBegun ? this.#heavy.size === 0 : !isFull(queue)))
-      return undefined;
+    const isFree = this.#spentMs < maxTurnMs && !queue.readsLarge && queue.waiting.length === 0;
+    if (isFree && (hasBegun ? this.#heavy.size === 0 : !isFull(queue))) return undefined;
     return new Promise((resolve, reject) => {
       const isOver = (): boolean => {
         if (context.over) reject(new ClusterError('cancelled', 'the client disconnected before its turn'));
@@ -64,18 +59,13 @@ export class ReadScheduler {
     try {
       return read();
     } finally {
-      const ended = this.#now();
-      const tookMs = ended - began;
+      const tookMs = this.#now() - began;
       this.#spentMs += tookMs;
       queue.readsLarge = tookMs >= largeMs;
-      if (queue.readsLarge) [this.#isResting, this.#restingSince] = [true, ended];
-      if (this.#isResting || this.#spentMs >= turnMs) this.#schedule();
-      else if (this.#light.size > 0 || this.#heavy.size > 0) this.#release();
+      if (!queue.readsLarge && this.#heavy.delete(queue)) this.#enqueue(queue);
+      if (this.#spentMs >= maxTurnMs) this.#scheduleLight();
+      else this.#releaseLight();
     }
-  }
-
-  #isFree(queue: ReadQueue): boolean {
-    return this.#spentMs < turnMs && !(queue.readsLarge && this.#isResting);
   }
 
   /** Adds a queue with waiting calls to its set, or waits until its connection has read its responses. */
@@ -85,50 +75,52 @@ export class ReadScheduler {
       queue.whenSpace(() => this.#enqueue(queue));
       return;
     }
-    (queue.readsLarge ? this.#heavy : this.#light).add(queue);
-    this.#schedule();
+    if (queue.readsLarge) {
+      this.#heavy.add(queue);
+      this.#scheduleHeavy();
+    } else {
+      this.#light.add(queue);
+      this.#scheduleLight();
+    }
   }
 
-  #schedule(): void {
+  #scheduleLight(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(this.#next);
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.#spentMs = 0;
+      this.#releaseLight();
+    });
   }
 
-  readonly #next = (): void => {
-    this.#isScheduled = false;
-    this.#spentMs = 0;
-    if (this.#isResting && this.#now() - this.#restingSince < noticedMs) this.#isResting = false;
-    else if (this.#isResting && this.#restingSince > 0) {
-      this.#restingSince = 0;
-      setTimeout(this.#rested, restMs);
+  /** Resumes a single call, which resumes the next one after its read. */
+  #releaseLight(): void {
+    if (this.#light.size === 0) return;
+    for (const queue of this.#light) {
+      this.#light.delete(queue);
+      if (queue.readsLarge) this.#enqueue(queue);
+      else if (this.#resume(queue)) return;
     }
-    this.#release();
-  };
+  }
 
-  readonly #rested = (): void => {
-    this.#isResting = false;
-    this.#release();
-  };
-
-  /**
-   * Resumes a single call, which resumes the next one after its read. Starts with large reads, because only one runs
-   * per turn.
-   */
-  #release(): void {
-    while (this.#spentMs < turnMs) {
-      const from = !this.#isResting && this.#heavy.size > 0 ? this.#heavy : this.#light;
-      const [queue] = from;
-      if (queue === undefined) return;
-      from.delete(queue);
-      if (this.#resume(queue)) return;
-    }
+  /** All large reads together are one job for the budget, so that many of them do not displace other long work. */
+  #scheduleHeavy(): void {
+    if (this.#awaitsBudget || this.#heavy.size === 0) return;
+    this.#awaitsBudget = true;
+    this.#budget.schedule(() => {
+      this.#awaitsBudget = false;
+      for (const queue of this.#heavy) {
+        this.#heavy.delete(queue);
+        if (this.#resume(queue)) break;
+      }
+      this.#scheduleHeavy();
+    });
   }
 
   #resume(queue: ReadQueue): boolean {
-    // The connection's state may have changed while it was waiting.
-    const mayGoOn = this.#isFree(queue) && !isFull(queue);
-    const call = mayGoOn ? queue.waiting.shift() : undefined;
+    // The connection may have become full while it was waiting.
+    const call = isFull(queue) ? undefined : queue.waiting.shift();
     this.#enqueue(queue);
     if (call === undefined || call.isOver()) return false;
     call.resume();

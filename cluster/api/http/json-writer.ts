@@ -1,12 +1,12 @@
-import { setImmediate } from 'node:timers/promises';
 import type { Type } from 'protobufjs';
+import { turnBudget } from '../../turn-budget.js';
 import { jsonPieces } from '../../wire/json-pieces.js';
 import type { HttpResponseWriter } from './page.js';
 
 /** How much of a response is converted to JSON in one turn of the event loop. */
 export const jsonSliceBytes = 64 * 1024;
 
-/** Writes large responses as JSON, as fast as their clients read. All of them together convert one slice per turn. */
+/** Writes large responses as JSON, as fast as their clients read. All of them together are one job for the turn budget. */
 export class JsonWriter {
   #lastTurn: Promise<void> = Promise.resolve();
 
@@ -45,7 +45,7 @@ export class JsonWriter {
   }
 
   #nextTurn(): Promise<void> {
-    this.#lastTurn = this.#lastTurn.then(() => setImmediate());
+    this.#lastTurn = this.#lastTurn.then(() => turnBudget.nextStep());
     return this.#lastTurn;
   }
 }

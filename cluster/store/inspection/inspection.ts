@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { setImmediate } from 'node:timers/promises';
 import { type Index, index } from '../../numbers.js';
+import { turnBudget } from '../../turn-budget.js';
 import { storeDamagedError } from '../failures.js';
 import { LeafReader } from './leaf-reader.js';
 import { PageFile, readTreeHeader, type TreeHeader } from './page-file.js';
@@ -23,7 +23,7 @@ export interface StoreChecksums {
  */
 export async function verifyPages(
   file: PageFile,
-  pause: () => Promise<unknown> = () => setImmediate(),
+  pause: () => Promise<unknown> = () => turnBudget.nextStep(),
 ): Promise<StoreChecksums> {
   const steps = contentsOf(file);
   for (;;) {

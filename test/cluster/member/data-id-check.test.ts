@@ -36,6 +36,7 @@ class NewCluster {
       now: () => 0,
       every: () => () => {},
       immediate() {},
+      paced() {},
       microtask() {},
       after(_, callback) {
         next = callback;

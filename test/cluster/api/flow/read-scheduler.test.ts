@@ -2,6 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { CallContext } from '../../../../cluster/api/context.js';
 import { ReadScheduler } from '../../../../cluster/api/flow/read-scheduler.js';
 import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.js';
+import { TurnBudget } from '../../../../cluster/turn-budget.js';
 import { heldAnswers, readerOf } from './readers.js';
 
 /** A turn of the loop takes so long: others are at work in it. */
@@ -17,7 +18,7 @@ function takingTurns(t: ExecutionContext) {
   };
   let timer = setImmediate(count);
   t.teardown(() => clearImmediate(timer));
-  const turns = new ReadScheduler(() => clock.ms);
+  const turns = new ReadScheduler(() => clock.ms, new TurnBudget(() => clock.ms));
   const busy = (ms: number): void => {
     clock.ms += ms;
   };
