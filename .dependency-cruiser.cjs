@@ -142,7 +142,11 @@ module.exports = {
       name: 'local-behind-runtime',
       comment: 'ask Runtime instead; only `quorate up` and `down` are specific to local processes',
       severity: 'error',
-      from: { path: '^wizard/', pathNot: '^wizard/(runtime/|(operations|cli/commands|operations/apply/scoped)/up\\.ts$|operations/apply/members/local\\.ts$)' },
+      from: {
+        path: '^wizard/',
+        pathNot:
+          '^wizard/(runtime/|(operations|cli/commands|operations/apply/scoped)/up\\.ts$|operations/apply/members/local\\.ts$)',
+      },
       to: matching('^wizard/runtime/local/'),
     },
     {

@@ -19,6 +19,7 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
     await writeFile(path, (await readFile(path, 'utf8')).replace(from, to));
   };
   await install();
+  t.like(JSON.parse((await admin.quorate('status', '--json')).stdout), { healthy: true }, 'playbooks wait for this');
   const app = await clientOf(t, network, admin, 'app');
   await admin.done('apply', '--live', '--yes');
   t.deepEqual([await app('put', '/app/a', '1'), await app('put', '/other', '1')], ['OK', 'refused']);

@@ -12,7 +12,7 @@ import {
 import { endpointOfUrl, fetchServed } from '../certificates/inventory/served.js';
 import { unobserved } from '../certificates/inventory/unobserved.js';
 import { engineFor } from '../engine/engines.js';
-import { mapConcurrent } from '../execution/concurrent.js';
+import { mapConcurrent, successfulResults } from '../execution/concurrent.js';
 import type { EngineName, Plan } from '../plan/plan.js';
 import { clientUrl, hasHostUpkeep } from '../plan/plan.js';
 import { upCommandLine } from '../runtime/hints.js';
@@ -295,9 +295,19 @@ async function withViews(workspace: Workspace, members: readonly MemberReport[])
   });
 }
 
-/** Auth is always planned, except in an adopted cluster: there the administrator decides when to enable it. */
-const hasPlannedAuth = async (members: readonly MemberReport[], dir: string): Promise<boolean> =>
-  members.every(({ authEnabled }) => authEnabled !== false) || isAdopted(dir);
+/**
+ * Auth is planned once the store has its users: until then, playbooks wait for a healthy cluster to run `bootstrap`.
+ * In an adopted cluster, the administrator decides when to enable it.
+ */
+async function hasPlannedAuth(
+  client: EtcdClient,
+  members: readonly MemberReport[],
+  { dir, signal }: Workspace,
+): Promise<boolean> {
+  if (members.every(({ authEnabled }) => authEnabled !== false) || (await isAdopted(dir))) return true;
+  const [users] = await successfulResults([client.auth.userList({ signal, timeoutMs: responseTimeoutMs })], signal);
+  return users?.length === 0;
+}
 
 /**
  * Queries every member. Healthy: all have a leader, one cluster ID, one member list and the planned auth state, and
@@ -343,7 +353,7 @@ export async function collectClusterStatus(
         ...(release !== undefined && { release }),
       };
     });
-    const healthy = areOperational(members) && (await hasPlannedAuth(members, dir));
+    const healthy = areOperational(members) && (await hasPlannedAuth(client, members, workspace));
     const hostUpkeep = hasHostUpkeep(plan) ? await hostUpkeepIn(client, plan.cluster.name, members, signal) : undefined;
     const certificates = await reportInventory(entries, dir, now());
     return {

@@ -75,7 +75,7 @@ export async function listChanges(
   const { plan, dir, now, runtime } = workspace;
   const live = await observeLiveMembers(workspace);
   const refuse = (changes: readonly Change[]): PlannedApply => ({ changes, unknown: [], live, added: [], steps: [] });
-  const ofPki = options.depth === 'full' ? await listPkiChanges(workspace) : [];
+  const ofPki = await listPkiChanges(workspace);
   const refused = [
     ...(await findRefusedEdits(workspace, live)),
     ...(await findMissingMembers(workspace, live)),

@@ -15,12 +15,6 @@ const maxShown = 10;
 
 const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
 
-/** What `quorate access apply` would change; nothing if the cluster does not respond. */
-export async function readPendingAccessChanges({ dir, signal }: Session, plan: Plan): Promise<readonly AccessChange[]> {
-  const drift = computeDrift(await readLiveAccess(plan, dir, signal));
-  return 'unknown' in drift ? [] : drift.changes.filter(isPending);
-}
-
 async function warnOfPendingRestart(session: Session, plan: Plan, log: AccessLog): Promise<void> {
   const open = await findOpenWatches(plan, session, log);
   if (open === undefined) return;
