@@ -33,7 +33,7 @@ interface PasswordFile {
 }
 
 /** The comparable part of the file: hashes of the same password differ. */
-interface Seen {
+export interface Seen {
   /** Without the hashes; undefined if the file is invalid. */
   readonly access: InitialAccess | undefined;
   /** Users whose hash does not match the password in their client kit. */

@@ -35,7 +35,7 @@ export interface AuthorityArtifact {
   readonly issues: readonly string[];
 }
 
-interface Seen {
+export interface Seen {
   readonly ca: AuthorityState;
   /** Existing certificates of a CA that is missing. */
   readonly orphans: readonly string[];

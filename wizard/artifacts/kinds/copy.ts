@@ -32,7 +32,7 @@ export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<vo
   throw new WizardError('files-refused', what, { hint });
 }
 
-interface Seen {
+export interface Seen {
   readonly copy: string;
   readonly original: string | undefined;
 }

@@ -16,7 +16,7 @@ import { readCrlSigners, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';
 
-interface At {
+export interface At {
   readonly path: string;
 }
 
@@ -70,7 +70,7 @@ export const passwordKind: ArtifactKind<At & { readonly kind: 'password'; readon
   },
 };
 
-interface TrustArtifact extends At {
+export interface TrustArtifact extends At {
   readonly kind: 'trust';
   /** For members of the included store, which verify revocation lists. */
   readonly withListSigners?: boolean;
