@@ -2,7 +2,6 @@
 // With --incremental, only changed modules are compiled before they are bundled.
 import { rmSync } from 'node:fs';
 import { compileModules } from './compile.mjs';
-import { binOf, node } from './tools.mjs';
 import { buildWire } from './wire.mjs';
 
 // Otherwise the tests of deleted files would still run.
@@ -10,4 +9,4 @@ if (!process.argv.includes('--incremental')) rmSync('dist/test', { recursive: tr
 buildWire();
 await compileModules();
 await import('./bundle.mjs');
-if (process.argv.includes('--types')) node([binOf('typescript', 'tsc'), '--project', 'scripts/tsconfig.library.json']);
+if (process.argv.includes('--types')) await import('./declarations.mjs');

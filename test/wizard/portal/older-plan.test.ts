@@ -2,7 +2,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { withoutUser } from '../../../wizard/plan/edit-text.js';
 import { judge } from '../../judges.js';
 import { main } from '../cli/commands/quorate.js';
-import { answer, openPane } from '../cli/commands/tmux.js';
+import { choose, openPane } from '../cli/commands/tmux.js';
 import { done, fails, isRejected, joined, joinWith, renews, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
@@ -49,11 +49,10 @@ judge('etcdctl', 'curl', 'openssl', 'tmux').test(
 
     async function applyAtTerminal(reply: string, code: number): Promise<void> {
       const pane = openPane(t, `${process.execPath} ${main} apply --dir ${cluster.dir}`);
-      await pane.shows(/no longer has shop, ann, cy\. Revoke their certificates\?/);
-      answer(pane, reply);
+      t.regex(await choose(pane, 'Apply these changes', reply), /- user shop .*\n +- user ann .*\n +- user cy /);
       await pane.shows(new RegExp(`ended with ${code}`));
     }
-    await applyAtTerminal('', 130);
+    await applyAtTerminal('No', 130);
     cluster.writePlan(() => newer);
     await done(t, cluster, 'apply');
     t.deepEqual(readFileSync(cluster.at('users/shop/shop.crt')), readFileSync(`${shop.folder}/shop.crt`));
@@ -62,7 +61,7 @@ judge('etcdctl', 'curl', 'openssl', 'tmux').test(
     for (const kit of kits) t.true(await writes(kit), kit.name);
 
     cluster.writePlan(() => older);
-    await applyAtTerminal('y', 0);
+    await applyAtTerminal('Yes', 0);
     t.deepEqual(await Promise.all(kits.map(isRejected)), [true, true, true]);
   },
 );
