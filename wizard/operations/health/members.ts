@@ -9,9 +9,11 @@ import {
   doctorWarningFinding,
 } from '../../doctor/finding.js';
 import type { Hint, NextStep } from '../../errors/hints.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { alarmTexts } from '../../store/maintenance.js';
 import { unplannedMembersHint } from '../members/unplanned.js';
 import type { MemberReport } from '../status.js';
+import { isServing } from '../status.js';
 import { type Health, ifReadable } from './health.js';
 
 const recover: Hint = [{ command: ['recover'] }];
@@ -64,10 +66,11 @@ function runningProblems({ plan, cluster, isDeployed }: Health): DoctorFinding[]
 
 function membershipProblems({ plan, cluster, edits }: Health): DoctorFinding[] {
   const { members = [], absentMembers = [], unplannedMembers = [] } = ifReadable(cluster)?.report ?? {};
-  const canChange = members.some(({ state }) => state === 'leader') && !members.some(({ isDiverged }) => isDiverged);
+  // The leader may be a member that the plan lacks.
+  const canChange = members.some(isServing) && !members.some(({ isDiverged }) => isDiverged);
   const added = ifReadable(edits)?.added.map(({ name }) => name) ?? [];
   const joinHint = (name: string): Hint => {
-    if (plan.cluster.run === 'external') return unplannedMembersHint(plan);
+    if (!runtimeFor(plan).layout.hasMemberFiles) return unplannedMembersHint(plan);
     // Any other member has been in the cluster before.
     return canChange && added.includes(name) ? applyLive : recover;
   };
