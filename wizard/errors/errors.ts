@@ -68,6 +68,10 @@ export class WizardError extends Error {
   }
 }
 
+/** Whether edits of the plan were refused before anything was changed. */
+export const isRefusedEdit = (error: unknown): boolean =>
+  error instanceof WizardError && error.code === 'plan-refused' && error.details.fields !== undefined;
+
 /** The hint after an interruption: every command that changes something can be repeated. */
 export const resumeHint = 'run the same command again to continue';
 

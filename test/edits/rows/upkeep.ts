@@ -85,6 +85,8 @@ const backups: Round = {
 
 const admins: Round = {
   rows: [
+    // The other administrators do not get a refused plan.
+    { edits: [remove('members', 'm3')], outcome: 'refused', says: /member remove m3/ },
     { edits: [add('admins', cy.entry), reorder('admins')], outcome: 'in effect', check: opensCopies(cy, true) },
     {
       edits: [remove('admins', 'bob')],

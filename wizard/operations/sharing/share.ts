@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { currentUsername, ensureFolder, privateMode, replaceFile } from '#pki';
-import { WizardError } from '../../errors/errors.js';
+import { isRefusedEdit, WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import { encryptStream } from '../../packaging/age.js';
@@ -159,8 +159,9 @@ export async function withSharedDir<Result>(
         await withLock(dir, { signal }, () => storeCopy(session, next, keys));
     };
     const result = await run().catch(async (error: unknown) => {
-      // Also after a failure, since a revocation may have been recorded. But an outdated DIR must not replace the newest copy.
-      if (!(error instanceof WizardError && error.code === 'stale-dir'))
+      // Also after a failure, since a revocation may have been recorded. But neither an outdated DIR nor a refused
+      // plan may replace the newest copy.
+      if (!(error instanceof WizardError && error.code === 'stale-dir') && !isRefusedEdit(error))
         await store().catch(({ message }: Error) => say(`warning: the copy of DIR was not stored: ${message}`));
       throw error;
     });

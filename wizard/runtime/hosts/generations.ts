@@ -1,6 +1,6 @@
 // Queries all members' hosts for the copy of DIR that deployed them. Skips unreachable hosts.
 
-import { WizardError } from '../../errors/errors.js';
+import { isRefusedEdit, WizardError } from '../../errors/errors.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { GuardOptions } from '../runtime.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
@@ -78,11 +78,15 @@ export async function withHostsChecked<Result>(
   const [failure] = unreachable;
   if (hosts.length === 0 && failure !== undefined)
     warn(`no host can confirm that ${dir} is the newest copy: ${failure.message}`);
+  let wasRefused = false;
   try {
     return await run();
+  } catch (error) {
+    wasRefused = isRefusedEdit(error);
+    throw error;
   } finally {
-    // Also after a failure, which may have changed the store.
-    const plan = signal.aborted ? undefined : await options.readPlan();
+    // Also after a failure, which may have changed the store. A refused plan must not make other copies outdated.
+    const plan = signal.aborted || wasRefused ? undefined : await options.readPlan();
     const failures =
       plan === undefined ? [] : await recordGeneration(own, { plan, dir }).catch((error: Error) => [error]);
     for (const { message } of failures) warn(`the change was not recorded on a host: ${message}`);
