@@ -9,6 +9,7 @@ import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js'
 import { effectiveSettings, listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
 import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
+import type { MemberFinding } from './preflight.js';
 
 export interface HostCheckInput {
   readonly plan: Plan;
@@ -130,7 +131,13 @@ function checkAddress({ member, probe: { addresses } }: HostCheckInput): Finding
 }
 
 /** A member never takes over data that is not its own, and never leaves its data behind. */
-function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink } }: HostCheckInput): Finding[] {
+function checkData({
+  plan: { cluster },
+  layout,
+  member,
+  facts,
+  probe: { dataLink },
+}: HostCheckInput): Omit<MemberFinding, 'member'>[] {
   const { data, settings, runs } = facts;
   const folder = layout.dataFolder(member);
   if (dataLink !== undefined)
@@ -141,7 +148,7 @@ function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink
   const isOwn = name === member.name && token === cluster.name;
   if (isOwn && used !== folder && (runs || (facts.wasStarted && data.length === 0))) {
     const hint = `one member at a time: stop it, move the content of ${used} to ${folder}, and run ${command('deploy', member.name)}`;
-    return [{ what: `its data is in ${used}, and the plan says ${folder}`, hint }];
+    return [{ what: `its data is in ${used}, and the plan says ${folder}`, hint, field: 'dataDir' }];
   }
   const owner = name === undefined ? 'another installation' : `member ${name} of cluster ${token}`;
   return when(

@@ -15,6 +15,15 @@ import type { Host } from './host.js';
 
 export interface MemberFinding extends Finding {
   readonly member: string;
+  /** The field of the plan whose edit has caused it, if that is certain. */
+  readonly field?: string;
+}
+
+/** The details of the error `host-unfit`. */
+export interface PreflightDetails {
+  readonly failedChecks?: readonly MemberFinding[];
+  /** The members whose data is missing. */
+  readonly lost?: readonly string[];
 }
 
 export interface HostWithFacts {
@@ -100,6 +109,7 @@ export function throwFindings(findings: readonly MemberFinding[]): void {
   const lines = findings.map(({ member, what }) => `  ${member}: ${what}`);
   const hint = findings.find((each) => each.hint !== undefined)?.hint;
   throw new WizardError('host-unfit', `members can't run on these hosts; nothing was changed:\n${lines.join('\n')}`, {
+    failedChecks: findings,
     hint,
   });
 }

@@ -9,6 +9,7 @@ import type { Member } from '../../../plan/plan.js';
 import type { RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
+import { findDataLeftBehind } from '../../deploy/left-behind.js';
 import type { Change } from '../change.js';
 import { refusedChange } from '../change.js';
 import type { ChangeList, MemberPhase } from './phase.js';
@@ -58,7 +59,7 @@ async function previewRollout(
 }
 
 export const hostMembers: MemberPhase = {
-  async list(workspace, { added, steps, depth, release = {} }) {
+  async list(workspace, { live, added, steps, depth, release = {} }) {
     const { plan, dir, runtime } = workspace;
     if (!(await runtime.driver.isDeployed(dir))) {
       const install = (member: Member): Change => ({
@@ -76,7 +77,9 @@ export const hostMembers: MemberPhase = {
         ? ofDir
         : await previewRollout(workspace, outdated, release).catch((error: unknown) => {
             if (error instanceof WizardError && error.code === 'host-failed') return { ...ofDir, unknown: [error] };
-            throw error;
+            const refused = error instanceof WizardError ? findDataLeftBehind(workspace, live, error) : [];
+            if (refused.length === 0) throw error;
+            return { changes: refused, unknown: [] };
           });
     return { changes: [...changes, ...added.map(joinChange)], unknown };
   },

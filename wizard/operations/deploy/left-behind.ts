@@ -1,0 +1,28 @@
+import type { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { canonicalHost, hostOfUrl } from '../../plan/address.js';
+import type { PreflightDetails } from '../../runtime/hosts/preflight.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { type Change, refusedChange } from '../apply/change.js';
+import type { LiveMembers } from '../members/live.js';
+
+/** Names the edits behind a failed preflight check: a member was given another folder or server, where its data is not. */
+export function findDataLeftBehind(
+  { plan }: Workspace,
+  { list = [] }: LiveMembers,
+  { details }: WizardError,
+): Change[] {
+  const { lost = [], failedChecks = [] } = details as PreflightDetails;
+  const ofFolders = failedChecks.flatMap(({ field, member, what, hint }) =>
+    field === undefined ? [] : refusedChange(field, `${member}: ${what}`, `set it back, or ${hint}`),
+  );
+  const ofServers = plan.members.flatMap(({ name, host }, at) => {
+    const url = list.find((entry) => entry.name === name)?.peerUrls[0];
+    if (url === undefined || !lost.includes(name)) return [];
+    const before = hostOfUrl(new URL(url));
+    if (canonicalHost(before) === canonicalHost(host)) return [];
+    const hint = `set it back to ${before}; to move the member: ${command('member replace', name, host)}`;
+    return refusedChange(`members[${at}].host`, `${host} does not have the data of ${name}`, hint);
+  });
+  return [...ofFolders, ...ofServers];
+}
