@@ -49,3 +49,42 @@ export function checkFootprint(
     }
   }
 }
+
+/** Each reads what some commands have to leave alone, by name. */
+const observers = {
+  files: async ({ operator, site }: World) => new Map([...(await operator.files()), ...(await site.deployedFiles())]),
+
+  async members(world: World) {
+    const list = await world.askAsRoot('honesty', ['member', 'list']);
+    const found = new Map([['the member list', list.map((line) => line.split(', ')[0]).join()]]);
+    for (const [name, host] of world.servingMembers(world.target))
+      found.set(`the process of ${name}`, String(await world.site.processId(name, host)));
+    return found;
+  },
+
+  async permissions(world: World) {
+    const lines =
+      world.model.editorAccess === 'removed' ? [] : await world.askAsRoot('honesty', ['role', 'get', 'editor']);
+    return new Map([['the role editor', lines.join()]]);
+  },
+};
+
+/** @param what names the work in the message @throws Violation `scope` */
+export async function expectUnchanged(
+  world: World,
+  what: string,
+  kinds: readonly (keyof typeof observers)[],
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const observe = async (): Promise<ReadonlyMap<string, string>> => {
+    const parts = await Promise.all(kinds.map((kind) => observers[kind](world)));
+    return new Map(parts.flatMap((part) => [...part]));
+  };
+  const before = await observe();
+  await work();
+  const after = await observe();
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => before.get(name) !== after.get(name),
+  );
+  if (changed.length > 0) throw new Violation('scope', `${what} changed ${changed.join(', ')}`);
+}

@@ -1,5 +1,6 @@
 import { Arbitrary, type Random, Stream, Value } from 'fast-check';
 import { type Engine, initialModel, type Model } from './model.js';
+import type { Args, Operation } from './operations/operation.js';
 import { type OperationName, operations, operationsOn, possibleSteps, type Sequence, type Step } from './sequence.js';
 import type { SiteKind } from './site.js';
 
@@ -11,6 +12,8 @@ export interface GeneratorOptions {
   readonly upgrades: boolean;
   /** Operations, or `kill`, to leave out: a search for the next bug gets past the known ones. */
   readonly without?: readonly string[];
+  /** An operation that takes every third step, from the second on, where it is possible. */
+  readonly focus?: string | undefined;
   /** How many steps of a sequence ran before it failed: the others need not be tried again. */
   readonly stepsRun?: (sequence: Sequence) => number | undefined;
 }
@@ -36,6 +39,18 @@ function pickWeighted<Item>(random: Random, items: readonly Item[], weightOf: (i
   return pick(random, items);
 }
 
+function pickArgs(random: Random, { choices, extras }: Operation, model: Model): Args {
+  const groups = extras?.(model).filter((group) => group.length > 0 && chance(random, 0.5)) ?? [];
+  return [...pick(random, choices(model)), ...groups.map((group) => pick(random, group))];
+}
+
+function pickKillPoint(random: Random, { isEvent, sideEffects }: Operation): number | undefined {
+  if (isEvent === true) return undefined;
+  if (sideEffects !== undefined) return chance(random, 0.5) ? random.nextInt(1, sideEffects) : undefined;
+  // Short commands have few side effects, so small numbers are likelier.
+  return chance(random, 0.2) ? Math.ceil(maxKillAt ** random.nextDouble()) : undefined;
+}
+
 function candidates(site: SiteKind, model: Model, position: number): OperationName[] {
   if (model.version === 'released' && position >= maxReleasedSteps) return ['install', 'upgrade'];
   return operationsOn(site).filter((name) => {
@@ -57,12 +72,13 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
   }
 
   generate(random: Random): Value<Sequence> {
-    const { engine, site, length, upgrades, without = [] } = this.#options;
+    const { engine, site, length, upgrades, focus, without = [] } = this.#options;
     const members = pick(random, [1, 2, 3, 3, 3, 5]);
     const [portal, released] = [chance(random, 0.5), chance(random, 0.2) && upgrades];
     const setup = {
       engine,
       members,
+      ...(members === 3 && chance(random, 0.5) && { hosts: 5 }),
       portal,
       sso: portal && !released && site === 'local' && chance(random, 0.6),
       released,
@@ -74,18 +90,14 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
       (operations[name].weight * (favoured.has(name) ? 4 : 1)) / 2 ** steps.filter((step) => step.name === name).length;
     let model = initialModel(setup);
     while (steps.length < length) {
-      const name = pickWeighted(
-        random,
-        candidates(site, model, steps.length).filter((each) => !without.includes(each)),
-        weightOf,
-      );
-      const { choices, next, isEvent } = operations[name];
-      const args = pick(random, choices(model));
-      const isKilled = isEvent !== true && model.version !== 'released' && chance(random, 0.2);
-      // Short commands have few side effects, so small numbers are likelier.
-      const killAt = Math.ceil(maxKillAt ** random.nextDouble());
-      steps.push(isKilled && !without.includes('kill') ? { name, args, killAt } : { name, args });
-      model = next(model, args);
+      const possible = candidates(site, model, steps.length).filter((each) => !without.includes(each));
+      const due = possible.find((each) => each === focus && steps.length % 3 === 1);
+      const name = due ?? pickWeighted(random, possible, weightOf);
+      const operation = operations[name];
+      const args = pickArgs(random, operation, model);
+      const killAt = model.version === 'released' ? undefined : pickKillPoint(random, operation);
+      steps.push(killAt === undefined || without.includes('kill') ? { name, args } : { name, args, killAt });
+      model = operation.next(model, args);
     }
     return new Value({ setup, steps }, undefined);
   }

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Clients, credentialsOf, type EndedKit, type Kit } from './clients.js';
+import { checkConvergence } from './convergence.js';
 import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries, type Outcome } from './etcdctl.js';
 import { mayWrite } from './model.js';
 import { checkReports } from './reports.js';
@@ -108,7 +109,7 @@ async function checkPassword(world: World, { user, password, hasEnded }: Clients
   throw new Violation(hasEnded ? 'revocation' : 'access', what, user);
 }
 
-/** Data, access, revocation and honest results. */
+/** Data, access, revocation, honest results and convergence. */
 export async function checkState(world: World): Promise<void> {
   const { clients } = world;
   if (world.isRestoring) await checkRestored(world);
@@ -119,7 +120,11 @@ export async function checkState(world: World): Promise<void> {
     ...clients.passwords.map((each) => checkPassword(world, each)),
     checkData(world, 'honesty'),
   ]);
-  await allChecks([...[...clients.current.values()].map((kit) => checkAccess(world, kit)), checkReports(world)]);
+  await allChecks([
+    ...[...clients.current.values()].map((kit) => checkAccess(world, kit)),
+    checkReports(world),
+    checkConvergence(world),
+  ]);
 }
 
 /** No member rejects the kits that users have now. The cluster may be unavailable. */

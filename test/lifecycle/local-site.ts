@@ -49,6 +49,7 @@ export class LocalSite implements Site {
 
   address = (host: number): string => `127.0.0.1:${this.#clientPort(host)}`;
   endpoint = (host: number): string => `https://${this.address(host)}`;
+  peerUrl = (host: number): string => `https://127.0.0.1:${this.#clientPort(host) + 1}`;
   onAdminMachine = (program: string, ...args: readonly string[]): CommandLine => [program, args];
   runCommand = (args: readonly string[], dir: string): Promise<Output> => runHere(args, 0, { QUORATE_DIR: dir });
 
@@ -61,18 +62,18 @@ export class LocalSite implements Site {
     return all.filter(({ log }) => log.startsWith(`${this.#folder}/`));
   }
 
-  async #pidOf(member: string): Promise<number | undefined> {
+  async processId(member: string): Promise<number | undefined> {
     return (await this.#processes()).find(({ log }) => log.includes(`/run/${member}.log`))?.pid;
   }
 
   async stopHost(member: string): Promise<void> {
-    const pid = await this.#pidOf(member);
+    const pid = await this.processId(member);
     if (pid !== undefined) process.kill(pid, 'SIGKILL');
     await until(`${member} has exited`, async () => !(await this.isRunning(member)));
   }
 
   async partition(member: string): Promise<void> {
-    const pid = await this.#pidOf(member);
+    const pid = await this.processId(member);
     if (pid === undefined) throw new Error(`${member} is not running`);
     process.kill(pid, 'SIGSTOP');
     this.#suspended = pid;
@@ -83,10 +84,10 @@ export class LocalSite implements Site {
     this.#suspended = undefined;
   }
 
-  isRunning = async (member: string): Promise<boolean> => (await this.#pidOf(member)) !== undefined;
+  isRunning = async (member: string): Promise<boolean> => (await this.processId(member)) !== undefined;
 
   hasLeftPartition = async (member: string): Promise<boolean> =>
-    ((await this.#pidOf(member)) ?? this.#suspended) !== this.#suspended;
+    ((await this.processId(member)) ?? this.#suspended) !== this.#suspended;
 
   async loseDisk(member: string): Promise<void> {
     await this.stopHost(member);
@@ -94,7 +95,7 @@ export class LocalSite implements Site {
   }
 
   async installation(member: string): Promise<Installation | undefined> {
-    const pid = await this.#pidOf(member);
+    const pid = await this.processId(member);
     if (pid === undefined) return undefined;
     const words = (await readOrEmpty(`/proc/${pid}/cmdline`)).split('\0');
     const settings = await readOrEmpty(join(this.#dir, 'members', member, 'etc/quorate/member.env'));

@@ -28,6 +28,8 @@ export interface User {
 export interface Setup {
   readonly engine: Engine;
   readonly members: number;
+  /** Including spare ones. By default one more than there are members, and at least four. */
+  readonly hosts?: number;
   /** Whether there is a portal from the start, by which bob has joined. */
   readonly portal: boolean;
   /** Whether the portal also has single sign-on. */
@@ -57,7 +59,7 @@ export interface Model {
   readonly hadOutage: boolean;
 }
 
-export const initialModel = ({ members, portal, sso, released }: Setup): Model => ({
+export const initialModel = ({ members, hosts, portal, sso, released }: Setup): Model => ({
   users: {
     ann: { role: 'editor', invited: false, revoked: false },
     ...(portal ? { bob: { role: 'root', invited: true, revoked: false } } : {}),
@@ -66,7 +68,7 @@ export const initialModel = ({ members, portal, sso, released }: Setup): Model =
   leavers: [],
   hasSso: sso,
   editorAccess: 'readwrite',
-  hosts: Math.max(4, members + 1),
+  hosts: hosts ?? Math.max(4, members + 1),
   members: Object.fromEntries(memberNames.slice(0, members).map((name, host) => [name, host])),
   rotation: 'none',
   hasFirstCa: !released,

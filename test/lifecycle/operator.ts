@@ -11,7 +11,8 @@ import { Violation } from './violation.js';
 
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
-  cluster: { settings?: object };
+  cluster: { name: string; engine: string; dataDir?: string; settings?: Record<string, number> };
+  members: { name: string; addresses?: string[] }[];
   admins?: readonly object[];
   upkeep?: object;
   portal?: {
@@ -46,7 +47,7 @@ interface RunOptions {
 
 const killHook = new URL('kill-hook.js', import.meta.url).href;
 /** Sharing a process is several times faster, but hides what a command leaves to its exit. */
-const alwaysStartsProcess = test.meta.file.includes('.long.');
+const alwaysStartsProcess = test.meta.file.includes('.long.') && process.env.LIFECYCLE_FAST !== 'yes';
 const maxAttempts = 4;
 /** Members' data and logs change while no command runs. */
 const volatilePaths = /\/(data|run)$|-lock$/;
@@ -182,11 +183,12 @@ export class Operator {
     if (code !== 0) throw new Violation('restart', `the members do not start: ${stderr.trim()}`);
   }
 
+  readPlan = async (): Promise<EditablePlan> => parse(await readFile(join(this.dir, 'quorate.yaml'), 'utf8'));
+
   async editPlan(edit: (plan: EditablePlan) => void): Promise<void> {
-    const file = join(this.dir, 'quorate.yaml');
-    const plan: EditablePlan = parse(await readFile(file, 'utf8'));
+    const plan = await this.readPlan();
     edit(plan);
-    await writeFile(file, stringify(plan));
+    await writeFile(join(this.dir, 'quorate.yaml'), stringify(plan));
   }
 
   /** Digests of DIR's files, by path. */

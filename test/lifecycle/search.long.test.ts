@@ -21,6 +21,7 @@ async function readOptions(): Promise<SearchOptions> {
     builds: setting('BUILD') === 'released' ? { ...builds, underTest: builds.released } : builds,
     length: Number(setting('STEPS') ?? 12),
     shrink: setting('SHRINK') !== 'no',
+    focus: setting('FOCUS'),
     without: setting('WITHOUT')?.split(',') ?? [],
   };
 }

@@ -15,6 +15,7 @@ export interface SearchOptions {
   readonly builds: Builds;
   readonly length: number;
   readonly shrink: boolean;
+  readonly focus?: string | undefined;
   readonly without?: readonly string[];
 }
 
@@ -37,12 +38,13 @@ export const engineOf = (seed: number): Engine => (seed % 2 === 0 ? 'etcd' : 'in
 
 /** Runs the sequence that follows from a seed. */
 export async function runSeed(seed: number, options: SearchOptions): Promise<SeedResult> {
-  const { site, builds, length, shrink, without = [] } = options;
+  const { site, builds, length, shrink, focus, without = [] } = options;
   const results = new Map<Sequence, Result>();
   const arbitrary = new SequenceArbitrary({
     engine: engineOf(seed),
     site,
     length,
+    focus,
     without,
     upgrades: builds.underTest !== builds.released,
     stepsRun: (sequence) => results.get(sequence)?.stepsRun,

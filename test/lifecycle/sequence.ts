@@ -1,5 +1,6 @@
 import { type Engine, initialModel, type Model, type Setup } from './model.js';
 import { certificateOperations } from './operations/certificates.js';
+import { editOperations } from './operations/edits.js';
 import { events } from './operations/events.js';
 import { grantOperations } from './operations/grants.js';
 import { lostDirOperations } from './operations/lost-dir.js';
@@ -20,6 +21,7 @@ const table = {
   ...certificateOperations,
   ...memberOperations,
   ...maintenanceOperations,
+  ...editOperations,
   ...events,
   ...lostDirOperations,
   ...recoveryOperations,
@@ -49,7 +51,7 @@ export const formatStep = ({ name, args, killAt }: Step): string =>
 
 /** `etcd 3: invite bob root; save; remove-user bob kill@4; restore` */
 export const formatSequence = ({ setup, steps }: Sequence): string =>
-  `${setup.engine} ${setup.members}${setup.portal ? ' portal' : ''}${setup.sso ? ' sso' : ''}${setup.released ? ' released' : ''}: ${steps.map(formatStep).join('; ')}`;
+  `${setup.engine} ${setup.members}${setup.hosts === undefined ? '' : `/${setup.hosts}`}${setup.portal ? ' portal' : ''}${setup.sso ? ' sso' : ''}${setup.released ? ' released' : ''}: ${steps.map(formatStep).join('; ')}`;
 
 function parseStep(text: string): Step {
   const [, words = '', killAt] = /^(.*?)(?: kill@(\d+))?$/.exec(text.trim()) ?? [];
@@ -61,12 +63,13 @@ function parseStep(text: string): Step {
 
 /** Reads what `formatSequence` writes. */
 export function parseSequence(text: string): Sequence {
-  const [, engine, members, portal, sso, released, rest] =
-    /^(included|etcd) ([1-5])( portal( sso)?)?( released)?:(.*)$/s.exec(text.trim()) ?? [];
+  const [, engine, members, hosts, portal, sso, released, rest] =
+    /^(included|etcd) ([1-5])(?:\/([56]))?( portal( sso)?)?( released)?:(.*)$/s.exec(text.trim()) ?? [];
   if (rest === undefined) throw new Error(`"${text}" is not a sequence such as "etcd 3: save; restore"`);
   const setup = {
     engine: engine as Engine,
     members: Number(members),
+    ...(hosts !== undefined && { hosts: Number(hosts) }),
     portal: portal !== undefined,
     sso: sso !== undefined,
     released: released !== undefined,
@@ -82,8 +85,12 @@ export function parseSequence(text: string): Sequence {
   return { setup, steps };
 }
 
-const isPossible = (model: Model, { name, args }: Step): boolean =>
-  operations[name].choices(model).some((choice) => choice.join(' ') === args.join(' '));
+function isPossible(model: Model, { name, args }: Step): boolean {
+  const { choices, extras } = operations[name];
+  const chosen = extras?.(model).map((group) => args.find((word) => group.includes(word))) ?? [];
+  const required = args.filter((word) => !chosen.includes(word));
+  return choices(model).some((choice) => choice.join(' ') === required.join(' '));
+}
 
 /** Leaves out the steps that are not possible at their turn. */
 export function possibleSteps(setup: Setup, steps: readonly Step[]): Step[] {

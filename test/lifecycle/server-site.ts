@@ -59,6 +59,7 @@ export class ServerSite implements Site {
   memberFields = (host: number): object => ({ host: this.address(host) });
   address = (host: number): string => this.#server(host).address;
   endpoint = (host: number): string => `https://${this.address(host)}:2379`;
+  peerUrl = (host: number): string => `https://${this.address(host)}:2380`;
   onAdminMachine = (program: string, ...args: readonly string[]): CommandLine => this.#booted.admin(program, ...args);
   runCommand = (args: readonly string[], dir: string): Promise<Output> =>
     this.#booted.runCommand(args, { QUORATE_DIR: dir });
@@ -87,6 +88,12 @@ export class ServerSite implements Site {
     const server = this.#server(host);
     if (this.#stopped.has(server)) return false;
     return (await server.run(`systemctl is-active ${this.#service} || true`)).trim() === 'active';
+  }
+
+  async processId(_member: string, host: number): Promise<number | undefined> {
+    return (
+      Number(await this.#server(host).run(`systemctl show --property=MainPID --value ${this.#service}`)) || undefined
+    );
   }
 
   async loseDisk(_member: string, host: number): Promise<void> {

@@ -25,6 +25,7 @@ export interface Site {
   /** As `member add` takes it. */
   address(host: number): string;
   endpoint(host: number): string;
+  peerUrl(host: number): string;
   /** Runs a program on the administrator's machine, where clients run too. */
   onAdminMachine(program: string, ...args: readonly string[]): CommandLine;
   /** Runs a command of the current build there, in a process that is already running. */
@@ -37,6 +38,8 @@ export interface Site {
   bootHosts(): Promise<void>;
   /** Whether the member's process exists. */
   isRunning(member: string, host: number): Promise<boolean>;
+  /** Undefined if the member does not run. */
+  processId(member: string, host: number): Promise<number | undefined>;
   /** Whether a restart of the member has ended its partition, which happens where a suspended process stands in for one. */
   hasLeftPartition?(member: string): Promise<boolean>;
   /** Empties the member's data folder. */

@@ -1,5 +1,14 @@
 /** Described in docs/guarantees.md. */
-export type Invariant = 'data' | 'restart' | 'revocation' | 'access' | 'scope' | 'ownership' | 'honesty' | 'hints';
+export type Invariant =
+  | 'data'
+  | 'restart'
+  | 'revocation'
+  | 'access'
+  | 'scope'
+  | 'ownership'
+  | 'honesty'
+  | 'hints'
+  | 'convergence';
 
 export class Violation extends Error {
   readonly invariant: Invariant;

@@ -35,6 +35,10 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         dry-run; upkeep; free-space; abandon-member 18; lose-disk m2; remove-member m2; add-member m4; deploy; restart`,
     },
     {
+      title: 'several edits of the plan at once, with an interrupted apply',
+      text: `etcd 3/5: refused-edit name user=cy,root; edit apply members=m4,m5 san permission=read kill@80`,
+    },
+    {
       title: 'of five members two survive, and one of them lags',
       text: 'etcd 5: stop-host m1; grant ann reader; lose-majority m1 m2 kill@2',
     },

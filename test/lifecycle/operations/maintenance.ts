@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { expectUnchanged } from '../footprint.js';
 import { checkRequestLimit } from '../invariants.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
@@ -107,17 +108,11 @@ export const maintenanceOperations = {
     duringOutage: 'takes-effect',
     choices: always,
     next: unchanged,
-    async run({ operator, site }) {
-      const fingerprint = async () => new Map([...(await operator.files()), ...(await site.deployedFiles())]);
-      const before = await fingerprint();
-      await operator.run(['cert', 'renew', '--all', '--dry-run']);
-      await operator.run(site.kind === 'servers' ? ['deploy', '--dry-run'] : ['plan']);
-      const after = await fingerprint();
-      const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
-        (path) => before.get(path) !== after.get(path),
-      );
-      if (changed.length > 0) throw new Violation('scope', `a dry run changed ${changed.join(', ')}`);
-    },
+    run: (world) =>
+      expectUnchanged(world, 'a dry run', ['files'], async () => {
+        await world.operator.run(['cert', 'renew', '--all', '--dry-run']);
+        await world.operator.run(world.site.kind === 'servers' ? ['deploy', '--dry-run'] : ['plan']);
+      }),
   },
 
   /** The administrator installs the current build, and does not upgrade the members yet. */

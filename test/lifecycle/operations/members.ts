@@ -3,7 +3,7 @@ import { combine, type Operation, when } from './operation.js';
 
 const names = (model: Model): string[] => Object.keys(model.members);
 
-const onSpareHost = (model: Model, name: string): Model => ({
+export const onSpareHost = (model: Model, name: string): Model => ({
   ...model,
   members: { ...model.members, [name]: spareHost(model) ?? 0 },
   copy: 'old',

@@ -23,8 +23,12 @@ export interface Operation {
   readonly duringOutage: 'takes-effect' | 'may-wait';
   /** Whether the cluster may stop serving during the step. Otherwise clients wait for an election or a restart at most. */
   readonly hasDowntime?: boolean;
+  /** Roughly how many side effects a long operation has. Half of its steps are killed, at any of these. */
+  readonly sideEffects?: number;
   /** Every list of arguments that is possible now. */
   choices(model: Model): readonly Args[];
+  /** Groups of words. At most one of each group follows the arguments. */
+  extras?(model: Model): readonly Args[];
   next(model: Model, args: Args): Model;
   /** `world.model` is the model before the step, and `world.target` the one after it. */
   run(world: World, args: Args): Promise<void>;

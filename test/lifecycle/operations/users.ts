@@ -2,12 +2,16 @@ import { hasCommands, type Model, type Role, rolesOf, userNames, usersWhere, wit
 import type { World } from '../world.js';
 import { combine, type Operation, when } from './operation.js';
 
-const inPlan = (model: Model): string[] => usersWhere(model, (user) => user.owner === undefined);
+export const inPlan = (model: Model): string[] => usersWhere(model, (user) => user.owner === undefined);
 
 export const freeNames = (model: Model): string[] =>
   userNames.filter((name) => !(name in model.users || model.leavers.includes(name)));
 
-const removed = (model: Model, name: string): Model => ({ ...model, users: without(model.users, name), copy: 'old' });
+export const withoutUser = (model: Model, name: string): Model => ({
+  ...model,
+  users: without(model.users, name),
+  copy: 'old',
+});
 
 /** The two ways in which an edited plan reaches the store. */
 const ways = ['access-apply', 'deploy'];
@@ -57,7 +61,7 @@ export const userOperations = {
     weight: 4,
     duringOutage: 'takes-effect',
     choices: (model) => combine(usersWhere(model)),
-    next: (model, [name = '']) => removed(model, name),
+    next: (model, [name = '']) => withoutUser(model, name),
     async run({ operator, clients }, [name = '']) {
       await operator.complete(['user', 'remove', name, '--yes']);
       clients.remove(name);
@@ -69,7 +73,7 @@ export const userOperations = {
     weight: 1,
     duringOutage: 'takes-effect',
     choices: (model) => combine(inPlan(model)),
-    next: (model, [name = '']) => removed(model, name),
+    next: (model, [name = '']) => withoutUser(model, name),
     async run(world, [name = '']) {
       await world.operator.editPlan(({ access }) => {
         access.users = access.users.filter((user) => user.name !== name);

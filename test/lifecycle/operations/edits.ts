@@ -1,0 +1,168 @@
+// The administrator edits the plan, and runs a command that applies it.
+
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { checkConvergence, checkNoSecondCluster } from '../convergence.js';
+import { expectUnchanged } from '../footprint.js';
+import { hintOf } from '../instructions.js';
+import { hasCommands } from '../model.js';
+import type { EditablePlan } from '../operator.js';
+import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../plan-edits.js';
+import { Violation } from '../violation.js';
+import type { World } from '../world.js';
+import { type Args, combine, type Operation, unchanged, when } from './operation.js';
+
+const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
+
+/** Runs a command that is not repeated if it is killed, or fails with a hint. @returns its exit code */
+async function runOnce(world: World, args: Args): Promise<number | null> {
+  const { operator } = world;
+  const wasToBeKilled = operator.killAt !== undefined;
+  const { code, stderr } = await operator.run(args, { killable: true });
+  if (code === null && wasToBeKilled) operator.kills += 1;
+  else if (code !== 0 && code !== 2 && hintOf(stderr).text === '')
+    throw new Violation('hints', `quorate ${args.join(' ')} fails without a hint: ${stderr}`);
+  if (code !== 0) await world.checkAfterFailure();
+  return code;
+}
+
+async function applyFiles(world: World): Promise<void> {
+  await expectUnchanged(world, 'apply --yes', ['members', 'permissions'], async () => {
+    if ((await runOnce(world, ['apply', '--yes'])) === 1 && world.outage === undefined)
+      throw new Violation('convergence', 'apply --yes fails with a valid plan');
+  });
+}
+
+const applyAccess = (world: World, args: Args): Promise<void> =>
+  expectUnchanged(world, args.join(' '), ['members'], () => runOnce(world, args));
+
+async function deploy(world: World): Promise<void> {
+  const { code } = await world.operator.complete(world.site.deployArgs);
+  if (code === 0 && world.outage === undefined) await checkConvergence(world, world.servingMembers(world.target));
+}
+
+/** What the administrator may try before `apply --live`. */
+const commands: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
+  live: async () => {},
+  apply: applyFiles,
+  deploy,
+  bootstrap: (world) => applyAccess(world, ['bootstrap', '--yes']),
+  'access-apply': (world) => applyAccess(world, ['access', 'apply', '--yes']),
+  'try-deploy': (world) => runOnce(world, world.site.deployArgs),
+  'try-live': (world) => runOnce(world, applyLive(world)),
+};
+
+const commandChains = [
+  'live',
+  'live',
+  'apply',
+  'deploy',
+  'apply,deploy',
+  'apply,try-deploy',
+  'try-live,deploy',
+  'bootstrap',
+  'apply,bootstrap',
+  'access-apply',
+  'apply,access-apply',
+];
+
+async function expectLivePlan({ operator, outage }: World, expected: 0 | 2): Promise<void> {
+  const { code, stdout, stderr } = await operator.run(['plan', '--live']);
+  if (code === expected || (code === 1 && outage !== undefined)) return;
+  throw new Violation('convergence', `plan --live exits with ${code} instead of ${expected}: ${stdout}${stderr}`);
+}
+
+async function converge(world: World): Promise<void> {
+  await world.operator.complete(applyLive(world));
+  world.operator.killAt = undefined;
+  await world.noticeRecovery();
+  if (world.outage !== undefined)
+    throw new Violation('convergence', `apply --live succeeds although ${world.outage.member} is broken`);
+}
+
+interface RefusedEdit {
+  /** What the error has to say. */
+  readonly reason: RegExp;
+  write(plan: EditablePlan, world: World): void;
+}
+
+const refusedEdits: Readonly<Record<string, RefusedEdit>> = {
+  name: {
+    reason: /cluster\.name/,
+    write({ cluster }) {
+      cluster.name = 'renamed';
+    },
+  },
+  engine: {
+    reason: /engine/,
+    write({ cluster }) {
+      cluster.engine = cluster.engine === 'etcd' ? 'included' : 'etcd';
+    },
+  },
+  'data-dir': {
+    reason: /dataDir/,
+    write({ cluster }, { site, folder }) {
+      cluster.dataDir = site.kind === 'local' ? join(folder, 'elsewhere') : '/srv/elsewhere';
+    },
+  },
+  'missing-member': {
+    reason: /member remove|portal\.member|members: .*(at least|empty)/,
+    write({ members }) {
+      members.pop();
+    },
+  },
+  'member-name': {
+    reason: /can't be renamed|portal\.member/,
+    write({ members: [first] }) {
+      if (first !== undefined) first.name = 'renamed';
+    },
+  },
+};
+
+export const editOperations = {
+  edit: {
+    weight: 8,
+    duringOutage: 'may-wait',
+    scope: ['version', 'settings'],
+    sideEffects: 120,
+    choices: (model) => when(hasCommands(model), combine(commandChains)),
+    extras: possibleEdits,
+    next: (model, [, ...edits]) => modelAfterEdits(model, edits),
+    async run(world, [chain = '', ...edits]) {
+      await writeEdits(world, edits);
+      if (edits.some((edit) => edit !== 'reorder'))
+        await expectUnchanged(world, 'plan --live', ['files'], () => expectLivePlan(world, 2));
+      for (const name of chain.split(',')) {
+        await commands[name]?.(world);
+        await checkNoSecondCluster(world);
+      }
+      await converge(world);
+      world.model = world.target;
+      await concludeEdits(world, edits);
+      await expectLivePlan(world, 0);
+      await expectUnchanged(world, 'a second apply --live', ['members', 'files'], () => converge(world));
+    },
+  },
+
+  /** One edit that can't be applied keeps the valid ones from being applied too. */
+  'refused-edit': {
+    weight: 3,
+    duringOutage: 'takes-effect',
+    isEvent: true,
+    choices: (model) => when(hasCommands(model), combine(Object.keys(refusedEdits))),
+    extras: possibleEdits,
+    next: unchanged,
+    async run(world, [refused = '', ...edits]) {
+      const file = join(world.operator.dir, 'quorate.yaml');
+      const original = await readFile(file);
+      await world.operator.editPlan((plan) => refusedEdits[refused]?.write(plan, world));
+      await writeEdits(world, edits);
+      await expectUnchanged(world, 'a refused apply --live', ['members', 'files'], async () => {
+        const { code, stdout, stderr } = await world.operator.run(applyLive(world));
+        if (code !== 1 || !refusedEdits[refused]?.reason.test(stderr))
+          throw new Violation('convergence', `the edit is not refused: ${stdout}${stderr}`);
+      });
+      await writeFile(file, original);
+    },
+  },
+} satisfies Record<string, Operation>;

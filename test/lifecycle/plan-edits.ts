@@ -1,0 +1,148 @@
+// Edits of the plan, which steps combine. Each is one word, such as `san` or `role=ann,reader`.
+
+import { checkServedName } from './convergence.js';
+import { checkRequestLimit } from './invariants.js';
+import { hostsWithoutMember, type Model, memberNames, type Role, rolesOf, withUser } from './model.js';
+import { onSpareHost } from './operations/members.js';
+import { type Args, always, combine, unchanged, when } from './operations/operation.js';
+import { freeNames, inPlan, withoutUser } from './operations/users.js';
+import type { EditablePlan } from './operator.js';
+import type { World } from './world.js';
+
+interface PlanEdit {
+  choices(model: Model): readonly Args[];
+  next(model: Model, values: Args): Model;
+  write(plan: EditablePlan, values: Args, world: World): void;
+  /** Once the edit is in effect: hands out kits, or checks what the checks after every step do not. */
+  conclude?(plan: EditablePlan, values: Args, world: World): Promise<void> | void;
+}
+
+const limitSetting = 'max-request-bytes';
+const requestBytes = 120_000;
+const allowsRequest = ({ cluster }: EditablePlan): boolean =>
+  (cluster.settings?.[limitSetting] ?? Number.POSITIVE_INFINITY) > requestBytes;
+
+const planEdits = {
+  /** Adds one or two members. */
+  members: {
+    choices(model) {
+      const free = memberNames.slice(0, model.hosts).filter((name) => !(name in model.members));
+      return [1, 2].filter((count) => count <= free.length).map((count) => free.slice(0, count));
+    },
+    next: (model, names) => names.reduce(onSpareHost, model),
+    write(plan, names, { model, site }) {
+      const hosts = hostsWithoutMember(model);
+      plan.members.push(...names.map((name, at) => ({ name, ...site.memberFields(hosts[at] ?? 0) })));
+    },
+  },
+
+  reorder: {
+    choices: always,
+    next: unchanged,
+    write({ members, access }) {
+      for (const list of [members, access.users, access.roles]) list.reverse();
+    },
+  },
+
+  setting: {
+    choices: always,
+    next: (model) => ({ ...model, copy: 'old' }),
+    write(plan) {
+      plan.cluster.settings = { [limitSetting]: allowsRequest(plan) ? 100_000 : 200_000 };
+    },
+    conclude: (plan, _values, world) => checkRequestLimit(world, requestBytes, allowsRequest(plan)),
+  },
+
+  /** Adds a name to every member's certificates. */
+  san: {
+    choices: always,
+    next: (model) => ({ ...model, copy: 'old' }),
+    write({ members }) {
+      for (const member of members) {
+        const { name, addresses = [] } = member;
+        member.addresses = [...addresses, `${name}-${addresses.length}.example.com`];
+      }
+    },
+    async conclude({ members }, _values, world) {
+      for (const { name, addresses = [] } of members)
+        for (const address of addresses) await checkServedName(world, name, address);
+    },
+  },
+
+  /** Narrows or widens the role `editor`. */
+  permission: {
+    choices: ({ editorAccess }) => when(editorAccess !== 'removed', [[editorAccess === 'read' ? 'readwrite' : 'read']]),
+    next: (model, [access]) => ({ ...model, editorAccess: access as Model['editorAccess'], copy: 'old' }),
+    write(plan, [access]) {
+      for (const role of plan.access.roles)
+        if (role.name === 'editor') role.permissions = [{ access, prefix: '/app/' }];
+    },
+  },
+
+  user: {
+    choices: (model) => combine(freeNames(model), rolesOf(model)),
+    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
+    write({ access }, [name = '', role = '']) {
+      access.users.push({ name, roles: [role] });
+    },
+    conclude: (_plan, [name = ''], { clients }) => clients.receiveKit(name),
+  },
+
+  role: {
+    choices: (model) =>
+      combine(inPlan(model), rolesOf(model)).filter(([name = '', role]) => model.users[name]?.role !== role),
+    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
+    write({ access }, [name, role = '']) {
+      for (const user of access.users.filter((each) => each.name === name)) {
+        user.roles = [role];
+        delete user.until;
+      }
+    },
+  },
+
+  'no-user': {
+    choices: (model) => combine(inPlan(model)),
+    next: (model, [name = '']) => withoutUser(model, name),
+    write({ access }, [name]) {
+      access.users = access.users.filter((user) => user.name !== name);
+    },
+    conclude: (_plan, [name = ''], { clients }) => clients.remove(name),
+  },
+} satisfies Record<string, PlanEdit>;
+
+type EditName = keyof typeof planEdits;
+
+/** The edits in one group could contradict each other. */
+const groups: readonly (readonly EditName[])[] = [
+  ['members'],
+  ['reorder'],
+  ['setting'],
+  ['san'],
+  ['permission'],
+  ['user'],
+  ['role', 'no-user'],
+];
+
+export function possibleEdits(model: Model): readonly Args[] {
+  const wordsOf = (name: EditName): Args =>
+    planEdits[name].choices(model).map((values) => (values.length === 0 ? name : `${name}=${values.join()}`));
+  return groups.map((names) => names.flatMap(wordsOf));
+}
+
+function parseEdit(word: string): { readonly edit: PlanEdit; readonly values: Args } {
+  const [name, values] = word.split('=');
+  return { edit: planEdits[name as EditName], values: values?.split(',') ?? [] };
+}
+
+export const modelAfterEdits = (model: Model, words: Args): Model =>
+  words.map(parseEdit).reduce((next, { edit, values }) => edit.next(next, values), model);
+
+export const writeEdits = (world: World, words: Args): Promise<void> =>
+  world.operator.editPlan((plan) => {
+    for (const { edit, values } of words.map(parseEdit)) edit.write(plan, values, world);
+  });
+
+export async function concludeEdits(world: World, words: Args): Promise<void> {
+  const plan = await world.operator.readPlan();
+  for (const { edit, values } of words.map(parseEdit)) await edit.conclude?.(plan, values, world);
+}
