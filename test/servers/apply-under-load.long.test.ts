@@ -56,8 +56,9 @@ for (const engine of engineNames)
 
       await cluster.expectPlannedMembers();
       await checkOneCluster(cluster);
-      const acknowledged = new Set(Array.from({ length: count }, (_, index) => String(index)));
-      for (const values of await readWritten(cluster)) t.deepEqual(new Set(values.trim().split('\n')), acknowledged);
+      const acknowledged = Array.from({ length: count }, (_, index) => String(index)).sort();
+      for (const values of await readWritten(cluster))
+        t.deepEqual(values.trim().split('\n'), acknowledged, 'every member has every write');
       t.deepEqual(await quotas(cluster), [3, 3, 3, 3, 3]);
       t.is((await servedCertificate(cluster, cluster.member('m1'))).checkHost('store.example'), 'store.example');
       await request(cluster, oldKit(cluster, 'app'), 'put /other x', 'denied');

@@ -100,7 +100,10 @@ const token: Round = {
     { edits: [set(constraints, true)], outcome: 'left to the user', says: /pki\.nameConstraints.*rotate-ca/s },
   ],
   // This user decides against another rotation.
-  followUp: (cluster) => cluster.edit([set('pki.key', undefined), set(constraints, undefined)]),
+  async followUp(cluster) {
+    await cluster.edit([set('pki.key', undefined), set(constraints, undefined)]);
+    await cluster.quorate(['apply', '--live', '--yes']);
+  },
 };
 
 export const authorityTopic: Topic = {
