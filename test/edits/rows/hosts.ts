@@ -64,6 +64,18 @@ const hasApiServerFiles = (folder: string, hosts: readonly string[]) => async (c
 
 const defaultFolder = '/etc/kubernetes/pki/etcd';
 
+const newControlPlane: Round = {
+  rows: [
+    {
+      edits: [set('controlPlane.hosts', ['h1', 'h2'])],
+      outcome: 'left to the user',
+      says: /controlPlane.*quorate kubeadm/s,
+      check: hasApiServerFiles(defaultFolder, ['h1', 'h2']),
+    },
+  ],
+  followUp: (cluster, printed) => cluster.followHints(printed, 'kubeadm'),
+};
+
 const controlPlaneHosts: Round = {
   rows: [
     {
@@ -99,10 +111,6 @@ export const hostsTopic: Topic = {
   only: 'servers',
   spareHosts: 1,
   prepare,
-  initial: [set('controlPlane.hosts', ['h1', 'h2'])],
-  async afterStart(cluster) {
-    await cluster.quorate(['kubeadm', '--yes']);
-    await cluster.quorate(['apply', '--live', '--yes']);
-  },
-  rounds: [controlPlaneHosts, controlPlaneFolder, ssh],
+  initial: [],
+  rounds: [newControlPlane, controlPlaneHosts, controlPlaneFolder, ssh],
 };
