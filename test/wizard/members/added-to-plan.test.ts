@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
@@ -34,3 +35,23 @@ withEtcd.test(
   'members join the included store whichever command wrote their files',
   grows('included', ['user add ann --role writer', 'up -d']),
 );
+
+withEtcd.test('an old plan or a renamed member changes nothing, and the hint says how to undo it', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t, { engine: 'etcd', count: 2 });
+  await cluster.run(['up', '-d']);
+  const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  const withoutMember = plan.replace(/.*name: m2.*\n/, '');
+
+  cluster.writePlan(() => plan.replace('name: m2', 'name: two'));
+  t.regex((await cluster.run(['member', 'remove', 'm2', '--yes'])).stderr, /\nhint: set it back to m2/);
+
+  cluster.writePlan(() => withoutMember.replace(/users: .*/, 'users: []'));
+  t.is((await cluster.run(['apply', '--yes'])).code, 1);
+  t.true(existsSync(cluster.at('users/app/app.crt')));
+
+  cluster.writePlan(() => withoutMember);
+  const { code, stderr } = await cluster.run(['apply', '--yes']);
+  t.is(code, 0);
+  t.regex(stderr, /the cluster has the member m2, which the plan lacks\nhint: put its entry back/);
+});

@@ -5,6 +5,7 @@ import { usageError } from '../../errors/usage.js';
 import { applyChanges, planApply } from '../../operations/apply/apply.js';
 import { isAutomatic } from '../../operations/apply/change.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
+import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { uploadCertificates } from '../../operations/deliveries/certificates.js';
 import type { Plan } from '../../plan/plan.js';
@@ -12,7 +13,7 @@ import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import { chooseOne, confirmChange } from '../questions/ask.js';
 import { reportError } from '../report.js';
-import { printChanges, printChangeWarnings, printManualSteps } from './changes.js';
+import { printChanges, printChangeWarnings } from './changes.js';
 import type { Context } from './command.js';
 import { revocationPrompt } from './confirm.js';
 import type { Options } from './options.js';
@@ -40,7 +41,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
 
   const left = await applyChanges(workspace, planned, release);
   if (given.json === true) terminal.json({ dir, steps: planned.steps.map(stepJson), changes: planned.changes, left });
-  printManualSteps(terminal, left);
+  reportManualSteps(terminal, left);
   if (left.length > 0) return exitCodes.pending;
   terminal.done(`${workspace.plan.cluster.name} matches its plan`);
   return exitCodes.done;

@@ -31,12 +31,3 @@ export function printChanges(terminal: Terminal, plan: Plan, planned: PlannedApp
 export function printChangeWarnings(terminal: Terminal, changes: readonly Change[]): void {
   for (const { warning } of changes) if (warning !== undefined) terminal.warnOnce(warning);
 }
-
-/** Says how to achieve the changes that an apply does not make. */
-export function printManualSteps(terminal: Terminal, changes: readonly Change[]): void {
-  for (const { subject, effect, outcome, hint } of changes) {
-    if (hint === undefined) continue;
-    terminal.say(`${outcome === 'refused' ? 'refused' : 'left to you'}: ${subject}: ${effect}`);
-    terminal.hint(hint);
-  }
-}

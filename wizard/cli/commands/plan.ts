@@ -6,7 +6,7 @@ import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { Change } from '../../operations/apply/change.js';
 import { isAutomatic } from '../../operations/apply/change.js';
-import { describeNotInEffect, listChanges } from '../../operations/apply/changes.js';
+import { describeNotInEffect, listChanges, reportManualSteps } from '../../operations/apply/changes.js';
 import { pluralize, quoteIfNeeded } from '../../text/shown.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
@@ -14,7 +14,7 @@ import type { Style } from '../layout.js';
 import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
-import { printChanges, printChangeWarnings, printManualSteps } from './changes.js';
+import { printChanges, printChangeWarnings } from './changes.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { parseReleaseOptions } from './options.js';
@@ -51,7 +51,7 @@ async function compareWithCluster(terminal: Terminal, workspace: Workspace, give
     terminal.json({ dir, steps: steps.map(stepJson), changes, unknown: unknown.map(({ message }) => message) });
   else printChanges(terminal, plan, planned);
   printChangeWarnings(terminal, changes);
-  printManualSteps(terminal, changes);
+  reportManualSteps(terminal, changes);
   if (unknown[0] !== undefined) throw unknown[0];
   if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
   if (changes.length > 0) return exitCodes.pending;
@@ -87,7 +87,7 @@ async function compareWithFiles(
     showDrift(terminal, drift);
   }
   printChangeWarnings(terminal, changes);
-  printManualSteps(terminal, changes);
+  reportManualSteps(terminal, changes);
   if (changes.some(({ outcome }) => outcome === 'refused')) return code;
   if (!showsList) summarize(terminal, dir, { count, kept }, changes);
   else if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);

@@ -8,6 +8,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import { memberFiles } from '../../workspace/layout.js';
+import type { Reporter } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { findAddedMembers } from '../members/added.js';
@@ -138,3 +139,12 @@ function findSilentMembers({ plan }: Workspace, { serving }: LiveMembers): Wizar
 
 export const describeNotInEffect = (changes: readonly Change[]): string =>
   `not in effect yet: ${summarizeChanges(changes)}. To apply everything: ${command('apply --live')}`;
+
+/** Says how to achieve the changes that an apply does not make. */
+export function reportManualSteps(report: Reporter, changes: readonly Change[]): void {
+  for (const { subject, effect, outcome, hint } of changes) {
+    if (hint === undefined) continue;
+    report.say(`${outcome === 'refused' ? 'refused' : 'left to you'}: ${subject}: ${effect}`);
+    report.hint(hint);
+  }
+}

@@ -85,7 +85,7 @@ async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | 
   return plan.members.flatMap((member, at) => {
     const before = known.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)))?.name;
     if (!before || before === member.name) return [];
-    const hint = `set it back to ${before}; for another name, run ${command('member remove', before)}, then add ${member.name} to the plan`;
+    const hint = `set it back to ${before}; after that, for another name, run ${command('member remove', before)} and add ${member.name} to the plan`;
     return refusedChange(
       `members[${at}].name`,
       `the member at ${peerUrl(member)} is ${before}, and can't be renamed`,

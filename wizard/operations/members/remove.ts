@@ -10,6 +10,7 @@ import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply/files.js';
+import { findRefusedEdits, throwRefusals } from '../apply/refusals.js';
 import { startCluster } from '../up.js';
 import { withMembershipLock } from './add.js';
 import { revokeMemberCertificates } from './revoke.js';
@@ -38,6 +39,7 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
 export const removeMember = (workspace: Workspace, name: string): Promise<MemberRemoval> =>
   withMembershipLock(workspace, async () => {
     requireRemovablePod(workspace.plan, name);
+    throwRefusals(await findRefusedEdits(workspace));
     await ensureQuorum(workspace, name);
     const removal = await decommissionMember(workspace, name);
     await applyPlanFiles(workspace, removal.plan);

@@ -32,7 +32,10 @@ test('init from a plan file, plan, apply and init again agree on one DIR', async
   t.deepEqual([plan.code, plan.stdout], [0, '']);
   const apply = await quorate(['apply', '--dir', dir]);
   t.is(apply.code, 0);
-  t.regex(apply.stderr, /^no file in .* needs a change\nnot in effect yet: member m1 .*quorate apply --live --dir .*\n$/);
+  t.regex(
+    apply.stderr,
+    /^no file in .* needs a change\nnot in effect yet: member m1 .*quorate apply --live --dir .*\n$/,
+  );
   const again = await quorate(['--dir', dir, '--yes']);
   t.deepEqual([again.code, again.stdout], [0, init.stdout]);
   t.regex(again.stderr, /using the existing plan .*quorate\.yaml\n/);

@@ -17,11 +17,12 @@ import type { Workspace } from '../../../workspace/workspace.js';
 import { reopenWorkspace } from '../../../workspace/workspace.js';
 import { observeLiveMembers } from '../../members/live.js';
 import { formatNames, reconcileUsersAndReport } from '../../users/reconcile-report.js';
-import { describeNotInEffect, listChanges } from '../changes.js';
+import { isAutomatic } from '../change.js';
+import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
 import type { FileOptions } from '../files.js';
 import { applyPlanFiles } from '../files.js';
 import { findLockouts } from '../lockouts.js';
-import { findRefusedEdits, throwRefusals } from '../refusals.js';
+import { findMissingMembers, findRefusedEdits, throwRefusals } from '../refusals.js';
 
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords'> {
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
@@ -39,8 +40,18 @@ export async function applyWholePlan(
     for (const { warning = '' } of await findLockouts(workspace, await observeLiveMembers(workspace)))
       report.warnOnce(warning);
   const revoke = await usersMissingFromPlan(plan, dir, now());
-  if (revoke.length > 0) await reviewRevocations(revoke);
+  if (revoke.length > 0) {
+    await refuseOldPlan(workspace);
+    await reviewRevocations(revoke);
+  }
   return applyPlanFiles(workspace, plan, { ...options, revoke });
+}
+
+/** A plan that lacks both users and members of the running cluster is an old revision, and a revocation is permanent. */
+async function refuseOldPlan(workspace: Workspace): Promise<void> {
+  if (!(await workspace.runtime.driver.isManaged(workspace.dir))) return;
+  const live = await observeLiveMembers(workspace);
+  if (live.list !== undefined) throwRefusals(await findMissingMembers(workspace, live));
 }
 
 export interface FilesResult {
@@ -74,7 +85,8 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
 export async function reportChangesNotInEffect(session: Session): Promise<void> {
   try {
     const { changes } = await listChanges(await reopenWorkspace(session), { depth: 'quick' }, []);
-    if (changes.length > 0) session.say(describeNotInEffect(changes));
+    reportManualSteps(session.report, changes);
+    if (changes.some(isAutomatic)) session.say(describeNotInEffect(changes.filter(isAutomatic)));
   } catch (error) {
     if (session.signal.aborted || !(error instanceof WizardError || error instanceof ClusterError)) throw error;
     session.report.warn(`the running cluster was not compared with the plan: ${error.message}`);
