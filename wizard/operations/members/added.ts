@@ -24,6 +24,7 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
   // All members of the plan start a restored cluster.
   if (!runtime.layout.hasMemberFiles || (await isReplacingData(dir))) return [];
   const started = await runtime.driver.startedMembers(dir);
+  if (started.length === 0 && runtime.driver.control === 'processes') return [];
   const members = await mapConcurrent(plan.members, async (member) => ({
     member,
     hasFiles: await hasMemberTree(dir, member.name),
