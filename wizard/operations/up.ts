@@ -1,5 +1,5 @@
 import { updatePathsAfterDirMove } from '../artifacts/own-paths.js';
-import { WizardError } from '../errors/errors.js';
+import { resumeHint, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../plan/plan.js';
 import { deferredLines } from '../rollout/describe.js';
@@ -106,7 +106,12 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
     };
   } catch (error) {
     await stopMembers(dir, [...driver.started.keys()]);
-    throw signal.aborted ? cancelled() : error;
+    if (!signal.aborted) throw error;
+    throw driver.started.size > 0
+      ? cancelled()
+      : new WizardError('cancelled', 'interrupted: a member that was being restarted may be stopped', {
+          hint: resumeHint,
+        });
   }
 }
 

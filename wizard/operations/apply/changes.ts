@@ -110,6 +110,8 @@ export async function listChanges(
   ];
   // Members that are about to be started explain why the store does not respond.
   const isExplained = live.list === undefined && members.changes.some(isAutomatic);
+  if (isExplained)
+    changes.push(automaticChange('auth', 'change', 'users and roles', "not compared yet; are set to the plan's"));
   const silent = members.changes.length === 0 ? findSilentMembers(workspace, live) : [];
   return { ...observed, changes, unknown: [...members.unknown, ...silent, ...(isExplained ? [] : access.unknown)] };
 }
