@@ -7,7 +7,6 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../certificates.js';
 import { copyFolder, execute, type Output } from '../lifecycle/processes.js';
 import { freePorts } from '../ports.js';
-import type { Edit } from './edit.js';
 import { localSite, type Site, type SiteKind, serverSite } from './site.js';
 
 export interface Member {
@@ -81,7 +80,7 @@ export class Cluster {
     return this.members.find((member) => member.name === name) ?? assert.fail(`${name} is not a member`);
   }
 
-  async edit(edits: readonly Edit[]): Promise<void> {
+  async edit(edits: readonly { perform(plan: object, cluster: Cluster): void }[]): Promise<void> {
     const plan: object = parse(await readFile(this.planFile, 'utf8'));
     for (const edit of edits) edit.perform(plan, this);
     await writeFile(this.planFile, stringify(plan, { aliasDuplicateObjects: false }));

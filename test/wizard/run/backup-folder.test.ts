@@ -37,7 +37,10 @@ judge('etcd').test('recover chooses a backup by its contents, and says which one
   await old.done(`snapshot save ${join(unstamped, nameOn(1))}`);
   const ambiguous = await old.run(`recover --yes --backup ${unstamped}`);
   t.is(ambiguous.code, 1);
-  t.regex(ambiguous.stderr, new RegExp(`may have older data\nhint: .*${nameOn(3)}; otherwise: .*${nameOn(1)}`));
+  t.regex(
+    ambiguous.stderr,
+    new RegExp(`may have older data\nhint: .*${nameOn(3)} --dir \\S+; otherwise: .*${nameOn(1)}`),
+  );
   await recordRestoredCluster(old.cluster.dir, '1', day(2));
   const explained = await old.run(`recover --dry-run --backup ${unstamped}`);
   t.is(explained.code, 2, explained.stderr);

@@ -196,7 +196,10 @@ judges.test('a restore is refused while the cluster has members that joined afte
     t.is(code, 1);
     t.regex(stderr, /members that the plan lacks: node2\..*\nhint: update the plan with quorate adopt/, line);
   }
-  t.regex(await done('status'), /warning: node2: in the cluster, but not in the plan\nhint: .*quorate adopt/);
+  t.regex(
+    await done('status'),
+    /warning: node2: in the cluster, but not in the plan\n(warning: .*\n)*hint: .*quorate adopt/,
+  );
 
   t.regex((await run(other.adopt)).stderr, /has none of the members of the plan/);
   t.regex(await done('adopt'), /added to the plan: node2\n/);
