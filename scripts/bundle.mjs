@@ -20,16 +20,17 @@ const { outputFiles: pageScripts, metafile: pageMetafile } = await build({
   target: 'es2022',
 });
 
-/** The store's own code keeps all its names, for profiles. */
-const shortened = /(node_modules|dist.(wizard|pki|cluster.wire.generated)).*\.[cm]?js$/;
+/** The store's code for requests keeps all its names, for profiles. */
+const shortened =
+  /(node_modules|dist.(wizard|pki|templates|cluster.(wire.generated|bolt|client|config|maintenance|member|tls))).*\.[cm]?js$/;
 
-/** Shortens the local names in larger files, to keep the package small. Top-level names stay, for stack traces. */
+/** Shortens the local names to keep the package small. Top-level names stay, for stack traces. */
 const shortenLocals = {
   name: 'shorten-locals',
   setup: (bundler) =>
     bundler.onLoad({ filter: shortened }, async ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      return { contents: source.length < 2048 ? source : (await transform(source, { minifyIdentifiers: true })).code };
+      return { contents: (await transform(source, { minifyIdentifiers: true })).code };
     }),
 };
 
@@ -49,7 +50,9 @@ const { outputFiles: parts, metafile } = await build({
   target: 'node20',
   minifySyntax: true,
   minifyWhitespace: true,
-  lineLimit: 200,
+  lineLimit: 500,
+  // Every part lists the others that it needs, so their names add up.
+  chunkNames: '[hash]',
   plugins: [shortenLocals],
   // Native, loaded only where the program waits for a person, or not at all.
   external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', 'inquirer', '@grpc/proto-loader'],
