@@ -107,7 +107,7 @@ module.exports = {
     only(
       'wizard-uses-entry-points',
       '^wizard/',
-      '^(wizard/|((pki|cluster|templates)/index|pki/commands|cluster/(server|settings|snapshots))\\.ts$)',
+      '^(wizard/|((pki|cluster|templates)/index|pki/commands|templates/shell|cluster/(server|settings|snapshots))\\.ts$)',
       'a module is imported through its entry points',
     ),
     only(

@@ -1,4 +1,4 @@
-import { completionSubcommand } from '#templates';
+import { completionSubcommand } from '#templates/shell';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import type { Invocation } from './command-line.js';
 

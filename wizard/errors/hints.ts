@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setCommandRenderer } from '#pki/commands';
-import { quoteShellIfNeeded } from '#templates';
+import { quoteShellIfNeeded } from '#templates/shell';
 
 /** How the user called Quorate. */
 export interface Caller {
