@@ -143,7 +143,8 @@ judge('openssl', 'curl').serial(
       const named = (stdout + stderr).match(/ann\W+[\da-f]{8}(?=.*(due|stopped renewing))/g);
       t.deepEqual(
         named?.map((text) => text.slice(-8)),
-        [record.device?.slice(0, 8)],
+        // `status` has it in its table and among its problems.
+        Array(line === 'status' ? 2 : 1).fill(record.device?.slice(0, 8)),
         line,
       );
       t.regex(stdout + stderr, /sh renew\.sh/);
