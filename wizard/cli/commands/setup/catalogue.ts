@@ -1,0 +1,29 @@
+import { defineCommand, yesOption } from '../command.js';
+
+export const setupCommands = {
+  init: defineCommand({
+    isDefault: true,
+    summary: 'set up a cluster on this machine or on servers, or manage it from a menu',
+    arguments: { '[hosts...]': 'servers to install it on, as for ssh: [USER@]HOST; localhost installs a service here' },
+    options: {
+      '--name <name>': 'name of the cluster; by default demo',
+      '--engine <engine>': 'included, which is the default, or etcd',
+      '--for <application>':
+        'create the user and role for app, which is the default, kubernetes, patroni, coredns or traefik',
+      '--etcd <file>': 'use this etcd: a version to download, an official archive, or the binary',
+      '--node <file>': 'the Node.js for the servers: an official archive, or a version to download',
+      '--answers <file>': 'take the answers from a plan file; - reads it from stdin',
+      ...yesOption,
+      '--dry-run': 'stop after showing the plan',
+    },
+    examples: {
+      quorate: 'asks questions; the defaults create a three-member cluster on this machine',
+      'quorate init --yes --dir demo': 'the same without questions, in ./demo',
+      'quorate init ubuntu@db1 ubuntu@db2 ubuntu@db3 --for patroni --yes':
+        'installs a cluster for Patroni on three servers',
+      'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
+    },
+    changesCluster: ({ dryRun }) => dryRun !== true,
+    hosts: () => 'none',
+  }),
+};
