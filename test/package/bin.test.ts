@@ -1,19 +1,11 @@
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  copyFileSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { dirname, join } from 'node:path';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
+import type { Metafile } from 'esbuild';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
@@ -73,7 +65,9 @@ test('a build succeeds when other processes exit while it looks for running memb
 test('a build keeps the files of the last one while a program runs from them', async (t) => {
   const folder = await copyProject(t);
   const bin = join(folder, 'dist/bundle/main.js');
-  const loadedLater = readdirSync(dirname(bin)).find((file) => file.startsWith('status-')) ?? '';
+  const { outputs }: Metafile = JSON.parse(readFileSync(join(top, 'dist/metafile.json'), 'utf8'));
+  const isStatus = (file: string): boolean => outputs[file]?.entryPoint === 'dist/wizard/cli/commands/status.js';
+  const loadedLater = join(folder, Object.keys(outputs).find(isStatus) ?? 'missing');
   const build = () => run(process.execPath, ['scripts/build.mjs'], { cwd: folder });
   const status = join(folder, 'wizard/cli/commands/status.ts');
   writeFileSync(status, `${readFileSync(status, 'utf8')}\nexport const changed = true;\n`);
@@ -82,11 +76,11 @@ test('a build keeps the files of the last one while a program runs from them', a
   const running = spawn(process.execPath, [bin, 'init', '--dry-run', '--answers', '-']);
   t.teardown(() => running.kill('SIGKILL'));
   await build();
-  t.true(existsSync(join(dirname(bin), loadedLater)));
+  t.true(existsSync(loadedLater));
   running.kill('SIGKILL');
   await once(running, 'exit');
   await build();
-  t.false(existsSync(join(dirname(bin), loadedLater)));
+  t.false(existsSync(loadedLater));
   t.is((await quorate(['status', '--help'], '', {}, bin)).code, 0);
 });
 

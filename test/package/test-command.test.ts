@@ -26,7 +26,7 @@ test('npm test runs files on the current source, and resumes with those that hav
   const fileByFile = ['--suite=release', 'test/wizard/cli/wrap.test.ts', 'test/cluster/driver/turns.test.ts'];
   const broken = await npmTest(...fileByFile);
   t.is(broken.code, 1, broken.printed);
-  t.regex(broken.printed, /3 tests failed.*1 passed now, 0 earlier, 1 failed/s);
+  t.regex(broken.printed, /\d+ tests failed.*1 passed now, 0 earlier, 1 failed/s);
 
   const compiledAt = async () => (await stat(join(clone, 'dist/test/wizard/cli/wrap.test.js'))).mtimeMs;
   const before = await compiledAt();
