@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import pRetry from 'p-retry';
-import type { StatusReport } from '../../wizard/operations/status.js';
+import type { StatusReport } from '../../wizard/operations/health/report.js';
 import { etcdctl } from './etcdctl.js';
 import { rolesOf } from './model.js';
 import { allChecks, Violation } from './violation.js';

@@ -15,7 +15,7 @@ import {
   isRenewalDue,
   type MemberReport,
   type StatusReport,
-} from '../operations/status.js';
+} from '../operations/health/report.js';
 import { formatMegabytes, pluralize } from '../text/shown.js';
 import { html, type Markup, renderPage } from './page.js';
 

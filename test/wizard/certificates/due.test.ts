@@ -3,7 +3,7 @@ import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
 import { computePendingSteps } from '../../../wizard/apply/apply.js';
 import { collectInventory } from '../../../wizard/certificates/inventory/inventory.js';
-import { isRenewalDue } from '../../../wizard/operations/status.js';
+import { isRenewalDue } from '../../../wizard/operations/health/report.js';
 import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster } from '../run/cluster.js';

@@ -12,7 +12,7 @@ import { readManagedCertificates } from '../../../wizard/certificates/renew/held
 import { renewManagedCertificates } from '../../../wizard/certificates/renew/renew.js';
 import { updateCrl } from '../../../wizard/certificates/revoking.js';
 import { parseIssueArguments } from '../../../wizard/certificates/single-request.js';
-import type { StatusReport } from '../../../wizard/operations/status.js';
+import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { noPassphrases, withDirAuthority } from '../../../wizard/workspace/authority.js';
 import { temporaryFolder } from '../apply/folder.js';

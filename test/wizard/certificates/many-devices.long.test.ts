@@ -3,7 +3,7 @@ import test from 'ava';
 import { newSerial } from '#pki';
 import { openHistoryFile } from '../../../wizard/access/history/file.js';
 import { mapConcurrent } from '../../../wizard/execution/concurrent.js';
-import type { StatusReport } from '../../../wizard/operations/status.js';
+import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { withDirLedger } from '../../../wizard/workspace/authority.js';
 import { joined } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';

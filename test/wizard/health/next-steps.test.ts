@@ -2,7 +2,7 @@ import test from 'ava';
 import { suggestTasks } from '../../../wizard/cli/questions/unfinished.js';
 import type { ClusterHealth, Health } from '../../../wizard/operations/health/health.js';
 import { findProblems } from '../../../wizard/operations/health/problems.js';
-import type { MemberReport } from '../../../wizard/operations/status.js';
+import type { MemberReport } from '../../../wizard/operations/health/report.js';
 import { samplePlan } from '../plans.js';
 
 // States of clusters on servers, which problem-cases.ts can't cause.

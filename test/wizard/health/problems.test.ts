@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import test from 'ava';
 import { findDisagreement, type MemberView } from '../../../wizard/operations/health/agreement.js';
-import type { StatusReport } from '../../../wizard/operations/status.js';
+import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 import { judge } from '../../judges.js';
 import { start } from '../cli/commands/quorate.js';

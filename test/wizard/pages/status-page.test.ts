@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { buildAccessMatrix } from '../../../wizard/access/matrix.js';
 import { fromPlanPermission } from '../../../wizard/access/rights.js';
-import type { StatusReport } from '../../../wizard/operations/status.js';
+import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';

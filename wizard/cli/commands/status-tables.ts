@@ -11,7 +11,7 @@ import {
   isRenewalDue,
   type MemberReport,
   type StatusReport,
-} from '../../operations/status.js';
+} from '../../operations/health/report.js';
 import type { EngineName } from '../../plan/plan.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../text/shown.js';
 import { mainScriptPath } from '../../version.js';

@@ -11,8 +11,8 @@ import {
 } from '../../doctor/finding.js';
 import { clientUrl, type Member } from '../../plan/plan.js';
 import type { Change } from '../apply/change.js';
-import { areOperational } from '../status.js';
 import { type Health, ifReadable } from './health.js';
+import { areOperational } from './report.js';
 
 /** Files, hosts, stopped members, the member list, auth and permissions have findings of their own, with released codes. */
 function hasOwnFinding({ kind, action, outcome, warning }: Change, health: Health): boolean {

@@ -7,9 +7,9 @@ import type { PendingChange } from '../../runtime/runtime.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { ServiceStatus } from '../service-findings.js';
-import type { StatusReport } from '../status.js';
 import type { OpenWatches } from '../users/open-watches.js';
 import type { FileDrift } from './files.js';
+import type { StatusReport } from './report.js';
 
 /** `full` adds the slower checks of `quorate doctor`: every certificate and port, hashes, metrics and this machine. */
 export type HealthDepth = 'quick' | 'full';

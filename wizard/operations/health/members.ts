@@ -12,9 +12,9 @@ import type { Hint, NextStep } from '../../errors/hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { alarmTexts } from '../../store/maintenance.js';
 import { unplannedMembersHint } from '../members/unplanned.js';
-import type { MemberReport } from '../status.js';
-import { isServing } from '../status.js';
 import { type Health, ifReadable } from './health.js';
+import type { MemberReport } from './report.js';
+import { isServing } from './report.js';
 
 const recover: Hint = [{ command: ['recover'] }];
 const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];

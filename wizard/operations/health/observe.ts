@@ -24,10 +24,11 @@ import type { Workspace } from '../../workspace/workspace.js';
 import { listChanges } from '../apply/changes.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { observeServices } from '../service-findings.js';
-import { collectClusterStatus, isServing, type StatusReport } from '../status.js';
 import { findOpenWatches } from '../users/open-watches.js';
+import { collectClusterStatus } from './collect.js';
 import { observeFiles } from './files.js';
 import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
+import { isServing, type StatusReport } from './report.js';
 
 /** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
 export async function observeHealth(given: Workspace, depth: HealthDepth): Promise<Health> {

@@ -3,10 +3,10 @@ import type { AccessChange } from '../../access/plan-access.js';
 import { type DoctorFinding, dedupeAndSortFindings, doctorAdvisoryFinding } from '../../doctor/finding.js';
 import type { HostInstallation } from '../on-host/installation.js';
 import type { ServiceStatus } from '../service-findings.js';
-import { formatDaysLeft, isRenewalDue, type StatusReport } from '../status.js';
 import type { Health } from './health.js';
 import { availabilityProblems } from './members.js';
 import { findProblems } from './problems.js';
+import { formatDaysLeft, isRenewalDue, type StatusReport } from './report.js';
 import { hostUpkeepProblems } from './upkeep.js';
 
 /** What `quorate status` shows, in every format. */

@@ -4,8 +4,8 @@ import { type DoctorFinding, doctorWarningFinding } from '../../doctor/finding.j
 import { backupSettings } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { escapeInvisible, pluralize } from '../../text/shown.js';
-import type { StatusReport } from '../status.js';
 import { type Health, ifReadable } from './health.js';
+import type { StatusReport } from './report.js';
 
 const hourMs = 3_600_000;
 

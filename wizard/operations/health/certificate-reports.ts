@@ -1,0 +1,92 @@
+// The certificates of a status report.
+
+import { join } from 'node:path';
+import { daysLeft, inspectKeyPair, readCertificate } from '#pki';
+import type { InventoryEntry, Observation } from '../../certificates/inventory/entry.js';
+import { needsRenewal } from '../../certificates/inventory/entry.js';
+import { endpointOfUrl, fetchServed } from '../../certificates/inventory/served.js';
+import { unobserved } from '../../certificates/inventory/unobserved.js';
+import { mapConcurrent } from '../../execution/concurrent.js';
+import { responseTimeoutMs } from '../../store/health.js';
+import { issuedFolder, kitsFolder } from '../../workspace/layout.js';
+import { trustBundlePath } from '../../workspace/rotation-stage.js';
+import type { HostInstallation } from '../on-host/installation.js';
+import { certificatePaths } from '../on-host/installation.js';
+import type { CertificateReport, MemberReport } from './report.js';
+
+/** The names in the JSON output. */
+function reportName({ kind, name, where }: InventoryEntry): string {
+  if (kind === 'ca' || kind === 'portal-ca') return name.replace(/(cluster )?CA$/, 'authority');
+  if (kind === 'file' && where.startsWith(kitsFolder)) return `user ${name}`;
+  return name.replace(/^members\/.*\/(?=portal\/)/, '').replaceAll('/', ' ');
+}
+
+export function reportEntry(entry: InventoryEntry, now: Date, reason = entry.reason): CertificateReport {
+  const { kind, standing, renewedBy, certificate, next } = entry;
+  return {
+    name: reportName(entry),
+    path: entry.where,
+    daysLeft: certificate && daysLeft(certificate, now),
+    ...(certificate && {
+      notBefore: certificate.notBefore.toISOString(),
+      notAfter: certificate.notAfter.toISOString(),
+    }),
+    ...(reason !== undefined && { reason }),
+    ...(needsRenewal(entry) && { next }),
+    kind,
+    standing,
+    renewedBy,
+  };
+}
+
+/** Finds faults besides expiry in a file of the plan. The CA may be kept elsewhere: its absence is no fault of the certificate. */
+async function faultOf(
+  { where, keyPath, reason }: InventoryEntry,
+  dir: string,
+  ca: string,
+  now: Date,
+): Promise<string | undefined> {
+  if (reason !== undefined || keyPath === undefined || where.startsWith(issuedFolder(''))) return reason;
+  const findings = await inspectKeyPair({ certificate: join(dir, where), key: join(dir, keyPath), ca, now }).catch(
+    unobserved,
+  );
+  if ('reason' in findings) return findings.reason;
+  return findings.find(
+    ({ code, severity }) => severity === 'error' && code !== 'expired' && !code.startsWith('authority'),
+  )?.message;
+}
+
+/** Omits the devices that renew on time, of which there may be thousands. */
+export async function reportInventory(
+  inventory: readonly InventoryEntry[],
+  dir: string,
+  now: Date,
+): Promise<readonly CertificateReport[]> {
+  const ca = await trustBundlePath(dir);
+  return mapConcurrent(
+    inventory.filter((each) => each.kind !== 'device' || each.standing === 'unknown' || needsRenewal(each)),
+    async (each) => reportEntry(each, now, await faultOf(each, dir, ca, now)),
+  );
+}
+
+export const observeHostFiles = (installation: HostInstallation): Promise<Observation[]> =>
+  mapConcurrent(Object.entries(certificatePaths(installation)), async ([name, where]) => ({
+    ...(await readCertificate(where).then((certificate) => ({ certificate }), unobserved)),
+    kind: 'file',
+    name,
+    where,
+    renewedBy: 'upkeep',
+    next: 'on the machine with DIR: quorate upkeep',
+  }));
+
+export const observeEndpoints = (members: readonly MemberReport[], signal: AbortSignal): Promise<Observation[]> =>
+  mapConcurrent(
+    members.filter(({ endpoint }) => endpoint.startsWith('https:')),
+    async ({ name, endpoint }) => ({
+      ...(await fetchServed({ endpoint: endpointOfUrl(endpoint), signal, timeoutMs: responseTimeoutMs })),
+      kind: 'served',
+      name: `${name}/server`,
+      renewedBy: 'other-tool',
+      next: 'renew it with the tool that issued it',
+    }),
+  );

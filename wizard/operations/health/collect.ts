@@ -1,0 +1,145 @@
+import { type EtcdClient, formatHexId } from '#cluster';
+import { type InventoryEntry, toEntry } from '../../certificates/inventory/entry.js';
+import { engineFor } from '../../engine/engines.js';
+import { successfulResults } from '../../execution/concurrent.js';
+import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { withRootClient } from '../../store/client.js';
+import { responseTimeoutMs } from '../../store/health.js';
+import { lastBackupTime, readUpkeepReports } from '../../store/upkeep-reports.js';
+import { quorateVersions } from '../../store/versions.js';
+import { isAdopted } from '../../workspace/adoption.js';
+import { readMemberPid } from '../../workspace/pid-files.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { compareMemberLists } from '../members/unplanned.js';
+import type { HostInstallation } from '../on-host/installation.js';
+import { observeEndpoints, observeHostFiles, reportEntry, reportInventory } from './certificate-reports.js';
+import { reportMember, withDivergence, withFaults, withViews } from './member-reports.js';
+import type { MemberReport, StatusReport } from './report.js';
+import { areOperational } from './report.js';
+
+/**
+ * Auth is planned once the store has its users: until then, playbooks wait for a healthy cluster to run `bootstrap`.
+ * In an adopted cluster, the administrator decides when to enable it.
+ */
+async function hasPlannedAuth(
+  client: EtcdClient,
+  members: readonly MemberReport[],
+  { dir, signal }: Workspace,
+): Promise<boolean> {
+  if (members.every(({ authEnabled }) => authEnabled !== false) || (await isAdopted(dir))) return true;
+  const [users] = await successfulResults([client.auth.userList({ signal, timeoutMs: responseTimeoutMs })], signal);
+  return users?.length === 0;
+}
+
+/**
+ * Queries every member. Healthy: all have a leader, one cluster ID, one member list and the planned auth state, and
+ * there is no alarm.
+ * @param inventory collected meanwhile, so that an unreachable host costs only one timeout
+ */
+export async function collectClusterStatus(
+  workspace: Workspace,
+  inventory: Promise<readonly InventoryEntry[]>,
+): Promise<StatusReport> {
+  const { plan, dir, now, signal } = workspace;
+  return withRootClient(plan, dir, async (client) => {
+    const [answered, versions, { unplanned, absent }] = await Promise.all([
+      Promise.all(
+        plan.members.map(async (member) =>
+          reportMember(client, {
+            name: member.name,
+            endpoint: clientUrl(member),
+            pid: await readMemberPid(dir, member.name),
+          }),
+        ),
+      ),
+      quorateVersions(plan, dir, signal),
+      compareMemberLists(client, plan, signal),
+    ]);
+    const late = plan.members.filter(
+      ({ name }) =>
+        engineFor(plan).reportsQuorateVersion &&
+        !versions.has(name) &&
+        answered.some((each) => each.name === name && each.version !== undefined),
+    );
+    // Otherwise a member that was slow once would be shown with the version of its API.
+    const lateVersions = await quorateVersions({ ...plan, members: late }, dir, signal);
+    const releases = await runtimeFor(plan).driver.releases?.(dir);
+    const entries = await inventory;
+    const compared = await withViews(workspace, await withDivergence(client, answered));
+    const members = (await withFaults(plan, dir, compared)).map((member) => {
+      const release = releases?.get(member.name);
+      const quorateVersion = versions.get(member.name) ?? lateVersions.get(member.name);
+      return {
+        ...member,
+        ...(quorateVersion !== undefined && { quorateVersion }),
+        ...(release !== undefined && { release }),
+      };
+    });
+    const healthy = areOperational(members) && (await hasPlannedAuth(client, members, workspace));
+    const hostUpkeep = hasHostUpkeep(plan) ? await hostUpkeepIn(client, plan.cluster.name, members, signal) : undefined;
+    const certificates = await reportInventory(entries, dir, now());
+    return {
+      cluster: plan.cluster.name,
+      engine: plan.cluster.engine,
+      healthy,
+      members,
+      certificates,
+      ...(unplanned.length > 0 && { unplannedMembers: unplanned.map(({ name }) => name) }),
+      ...(absent.length > 0 && { absentMembers: absent }),
+      ...(hostUpkeep && { hostUpkeep }),
+    };
+  });
+}
+
+/** Without a plan. @param installation the member on this machine, if it is of that cluster */
+export async function collectEndpointStatus(
+  client: EtcdClient,
+  installation: HostInstallation | undefined,
+  now: Date,
+  signal: AbortSignal,
+): Promise<StatusReport> {
+  const [listed, answered] = await Promise.all([
+    client.memberList({ signal, timeoutMs: responseTimeoutMs }).catch(() => []),
+    Promise.all(client.endpoints.map((endpoint) => reportMember(client, { name: '-', endpoint, pid: undefined }))),
+  ]);
+  const members = (await withDivergence(client, answered)).map((member) => {
+    const found = listed.find(
+      ({ id, clientUrls }) => formatHexId(id) === member.id || clientUrls.includes(member.endpoint),
+    );
+    const own = member.endpoint === installation?.endpoint ? installation.member : undefined;
+    return { ...member, name: found?.name || own || member.name };
+  });
+  const observed = await (installation === undefined
+    ? observeEndpoints(members, signal)
+    : observeHostFiles(installation));
+  const certificates = observed.map((each) => reportEntry(toEntry(each, now), now));
+  const hostUpkeep = installation?.upkeep && (await hostUpkeepIn(client, installation.cluster, members, signal));
+  return {
+    cluster: installation?.cluster ?? 'the cluster',
+    engine: installation?.engine ?? 'etcd',
+    healthy: areOperational(members),
+    members,
+    certificates,
+    ...(hostUpkeep && { hostUpkeep }),
+  };
+}
+
+/** Undefined if no member answers. */
+async function hostUpkeepIn(
+  client: EtcdClient,
+  cluster: string,
+  members: readonly MemberReport[],
+  signal: AbortSignal,
+): Promise<StatusReport['hostUpkeep']> {
+  const reports = await readUpkeepReports(client, cluster, signal).catch(() => undefined);
+  if (reports === undefined) return undefined;
+  const time = lastBackupTime(reports);
+  const current = reports.filter(({ member }) => members.some(({ name }) => name === member));
+  const failures = current.flatMap(({ member, errors }) => errors.map((error) => ({ member, error })));
+  return {
+    ...(time !== undefined && { lastBackup: new Date(time).toISOString() }),
+    failures,
+    errors: failures.map(({ member, error }) => `${member}: ${error}`),
+  };
+}

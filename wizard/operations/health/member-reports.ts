@@ -1,0 +1,122 @@
+// Asks members for their status, and compares their responses.
+
+import type { MemberStatus } from '#cluster';
+import { type EtcdClient, formatHexId } from '#cluster';
+import type { Plan } from '../../plan/plan.js';
+import { upCommandLine } from '../../runtime/hints.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { alarmKinds } from '../../store/maintenance.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { compareMemberViews } from './agreement.js';
+import type { MemberReport } from './report.js';
+import { isServing, isWell } from './report.js';
+
+function stateOf(status: MemberStatus): MemberReport['state'] {
+  if (status.learner) return 'learner';
+  if (status.leader === 0n) return 'no leader';
+  return status.leader === status.header.memberId ? 'leader' : 'follower';
+}
+
+export async function reportMember(
+  client: EtcdClient,
+  member: Pick<MemberReport, 'name' | 'endpoint' | 'pid'>,
+): Promise<MemberReport> {
+  const { pid, endpoint } = member;
+  try {
+    const status = await client.status(endpoint, { timeoutMs: 3000 });
+    const { version, term, index, appliedIndex, dbSize, header } = status;
+    const { memberId, revision } = header;
+    const figures = { id: formatHexId(memberId), version, term, index, appliedIndex, dbSize, revision };
+    const alarms = alarmKinds([{ status }]);
+    return {
+      name: member.name,
+      endpoint,
+      pid,
+      state: stateOf(status),
+      ...figures,
+      clusterId: formatHexId(header.clusterId),
+      ...(status.leader !== 0n && { leaderId: formatHexId(status.leader) }),
+      ...(alarms.length > 0 && { alarms }),
+    };
+  } catch (error) {
+    const what = error instanceof Error ? error.message : String(error);
+    const waits = pid !== undefined && what.endsWith('connection refused');
+    const reason = waits ? 'running, but not serving: a majority of the members must be up' : what;
+    return { name: member.name, endpoint, pid, state: 'unreachable', reason };
+  }
+}
+
+/** Explains members that are not healthy by their data, logs and pid files. */
+export async function withFaults(plan: Plan, dir: string, members: readonly MemberReport[]): Promise<MemberReport[]> {
+  const runtime = runtimeFor(plan);
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
+  const faults = new Map((await runtime.driver.diagnose(dir, ill)).map((fault) => [fault.name, fault]));
+  const explained = members.map(async (member): Promise<MemberReport> => {
+    const fault = faults.get(member.name);
+    if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
+    if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
+    return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine() };
+  });
+  return Promise.all(explained);
+}
+
+/** Whether members have different leaders. Asks them again, since the responses may straddle an election. */
+async function isSplit(client: EtcdClient, members: readonly MemberReport[]): Promise<boolean> {
+  const led = members.filter(({ leaderId }) => leaderId !== undefined);
+  if (new Set(led.map(({ leaderId }) => leaderId)).size < 2) return false;
+  const again = await Promise.all(led.map((member) => reportMember(client, member)));
+  return again.every(({ leaderId }, index) => leaderId === led[index]?.leaderId);
+}
+
+/** Marks members that have different cluster IDs or leaders, or different revisions after applying the same entries. */
+export async function withDivergence(
+  client: EtcdClient,
+  members: readonly MemberReport[],
+): Promise<readonly MemberReport[]> {
+  if (new Set(members.flatMap(({ clusterId }) => clusterId ?? [])).size > 1)
+    return members.map((member) => {
+      if (member.clusterId === undefined) return member;
+      const reason = `its cluster ID is ${member.clusterId}, but other members have another: they form separate clusters`;
+      return { ...member, isDiverged: true, reason };
+    });
+  if (await isSplit(client, members))
+    return members.map((member) => {
+      if (member.leaderId === undefined) return member;
+      const reason = `its leader is ${member.leaderId}, but other members have another: they may form separate clusters`;
+      return { ...member, isDiverged: true, reason };
+    });
+  const disagreeing = (some: readonly MemberReport[]): readonly MemberReport[] =>
+    some.filter((one) =>
+      some.some((other) => other.appliedIndex === one.appliedIndex && other.revision !== one.revision),
+    );
+  // etcd does not read the applied index and the revision atomically, so require the same values twice.
+  const stable = await Promise.all(
+    disagreeing(members).map(async (member) => {
+      const again = await reportMember(client, member);
+      return again.appliedIndex === member.appliedIndex && again.revision === member.revision ? [member] : [];
+    }),
+  );
+  const diverged = disagreeing(stable.flat());
+  const reason = 'members with the same APPLIED have different revisions';
+  return members.map((member) => (diverged.includes(member) ? { ...member, isDiverged: true, reason } : member));
+}
+
+/** Adds each member's auth state, and marks members that disagree about it or about the member list. */
+export async function withViews(
+  workspace: Workspace,
+  members: readonly MemberReport[],
+): Promise<readonly MemberReport[]> {
+  const views = await compareMemberViews(
+    workspace,
+    members.filter(isServing).map(({ name }) => name),
+  );
+  return members.map((member) => {
+    const { authEnabled, disagreement } = views.get(member.name) ?? {};
+    return {
+      ...member,
+      ...(authEnabled !== undefined && { authEnabled }),
+      ...(disagreement !== undefined && { isDiverged: true, reason: member.reason ?? disagreement }),
+    };
+  });
+}

@@ -1,0 +1,95 @@
+// The state of members and certificates, as `status --json` prints it.
+
+import type { RaisedAlarm } from '#cluster';
+import type { InventoryEntry } from '../../certificates/inventory/entry.js';
+import { dueTime, parseValidity } from '../../certificates/inventory/entry.js';
+import type { EngineName } from '../../plan/plan.js';
+import type { StopReason } from '../../runtime/runtime.js';
+
+export interface MemberReport {
+  readonly name: string;
+  readonly endpoint: string;
+  /** The process id, for a member that `up` started on this machine. */
+  readonly pid: number | undefined;
+  readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
+  /** What is wrong with it. */
+  readonly reason?: string;
+  /** How its process exited, for a local member. */
+  readonly ended?: StopReason;
+  /** The command that fixes it, if known. */
+  readonly next?: string;
+  readonly id?: string;
+  readonly clusterId?: string;
+  /** Absent if unknown. */
+  readonly authEnabled?: boolean;
+  /** Absent if it has no leader. */
+  readonly leaderId?: string;
+  readonly version?: string;
+  /** Set for members of the included store, whose `version` is the etcd API version. */
+  readonly quorateVersion?: string;
+  /** The version that `quorate deploy` last saw on its host. */
+  readonly release?: string;
+  readonly term?: number;
+  readonly index?: number;
+  readonly appliedIndex?: number;
+  /** The size of the database file, in bytes. */
+  readonly dbSize?: number;
+  readonly revision?: number;
+  readonly isDiverged?: true;
+  /** Absent if there are none. */
+  readonly alarms?: readonly RaisedAlarm['kind'][];
+}
+
+export interface CertificateReport extends Partial<Pick<InventoryEntry, 'kind' | 'standing' | 'renewedBy'>> {
+  readonly name: string;
+  /** A file in DIR, or the endpoint or host that uses it. */
+  readonly path: string;
+  /** Whole days, negative when it has expired; undefined when it can't be read. */
+  readonly daysLeft: number | undefined;
+  /** ISO 8601; absent when it can't be read. */
+  readonly notBefore?: string;
+  readonly notAfter?: string;
+  /** What else is wrong with it. */
+  readonly reason?: string;
+  /** How to renew one that is due. */
+  readonly next?: string;
+}
+
+export interface StatusReport {
+  readonly cluster: string;
+  readonly engine: EngineName;
+  readonly healthy: boolean;
+  readonly members: readonly MemberReport[];
+  readonly certificates: readonly CertificateReport[];
+  /** The names of members that the plan lacks; absent if there are none. */
+  readonly unplannedMembers?: readonly string[];
+  /** The members of the plan that the cluster lacks; absent if there are none. */
+  readonly absentMembers?: readonly string[];
+  /** With `upkeep.onHosts`. */
+  readonly hostUpkeep?: {
+    readonly lastBackup?: string;
+    readonly failures: readonly { readonly member: string; readonly error: string }[];
+    /** The failures as text. */
+    readonly errors: readonly string[];
+  };
+}
+
+/** Whether it is due for renewal or has expired. */
+export const isRenewalDue = ({ kind = 'file', standing, notBefore, notAfter }: CertificateReport, now: Date): boolean =>
+  notBefore !== undefined &&
+  notAfter !== undefined &&
+  (standing === 'due' || now >= dueTime(kind, parseValidity({ notBefore, notAfter })));
+
+export const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
+
+export const isServing = ({ state }: MemberReport): boolean => state === 'leader' || state === 'follower';
+
+/** Whether all members respond, have a leader and agree with each other, without an alarm. */
+export const areOperational = (members: readonly MemberReport[]): boolean =>
+  members.every((member) => isWell(member) && member.alarms === undefined && member.isDiverged !== true);
+
+export function formatDaysLeft({ daysLeft, kind = 'file' }: CertificateReport): string {
+  if (daysLeft === undefined) return kind === 'file' || kind === 'ca' ? 'unreadable' : 'unknown';
+  if (daysLeft === -1) return 'expired today';
+  return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
+}
