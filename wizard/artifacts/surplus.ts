@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { listSubfolders, pathExists } from '#pki';
+import { listFolder, listSubfolders, pathExists } from '#pki';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engineNames, runModes } from '../plan/values.js';
@@ -36,16 +36,30 @@ export async function findSurplusArtifacts(
   keepUserFiles = false,
 ): Promise<SurplusArtifact[]> {
   const wanted = new Set(desired.map(({ path }) => path));
+  const keys = desired.flatMap((artifact) => (artifact.kind === 'key-pair' ? artifact.keyPath : []));
+  const expected = new Set([...wanted, ...keys]);
+  // Rendering the files of every engine and run mode is slow, and most trees have nothing else.
+  const ofMembers = await mapConcurrent(plan.members, async (member) =>
+    (await hasOtherFiles(dir, memberTree(member.name), expected)) ? otherwiseNeeded(plan, member, dir) : [],
+  );
   const candidates = [
     ...(keepUserFiles ? [] : await kitsOfOthers(plan, dir)),
     ...(await treesOfOthers(plan, dir)),
     ...(keepUserFiles && plan.portal === undefined ? [] : portalsElsewhere(plan)),
-    ...plan.members.flatMap((member) => otherwiseNeeded(plan, member, dir)),
+    ...ofMembers.flat(),
   ].filter(({ path }) => !wanted.has(path));
   const found = await mapConcurrent(candidates, async ({ mark, ...surplus }): Promise<SurplusArtifact[]> => {
     return (await pathExists(join(dir, mark ?? surplus.path))) ? [{ kind: 'surplus', ...surplus }] : [];
   });
   return found.flat();
+}
+
+async function hasOtherFiles(dir: string, folder: string, expected: ReadonlySet<string>): Promise<boolean> {
+  const names = await listFolder(join(dir, folder));
+  if (names.some((name) => !expected.has(join(folder, name)))) return true;
+  for (const name of await listSubfolders(join(dir, folder)))
+    if (await hasOtherFiles(dir, join(folder, name), expected)) return true;
+  return false;
 }
 
 async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
