@@ -99,6 +99,17 @@ export class Operator {
     return output;
   }
 
+  /** Applies the plan from a program of its own. */
+  async applyThroughLibrary(): Promise<Output> {
+    const program = `
+      import { openCluster } from ${JSON.stringify(join(this.main, '../index.js'))};
+      const cluster = await openCluster({ dir: ${JSON.stringify(this.dir)} });
+      await cluster.apply();`;
+    const output = await execute(this.#site.onAdminMachine(process.execPath, '--input-type=module', '--eval', program));
+    this.transcript.push(`cluster.apply()\n${output.stdout}${output.stderr}[exit ${output.code}]`);
+    return output;
+  }
+
   /** A report with `--json`. These run after every step, so they share a process where possible. */
   report(...command: readonly string[]): Promise<Output> {
     const args = [...command, '--json', '--dir', this.dir];

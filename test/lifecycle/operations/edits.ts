@@ -41,11 +41,22 @@ async function deploy(world: World): Promise<void> {
   if (code === 0 && world.outage === undefined) await checkConvergence(world, world.servingMembers(world.target));
 }
 
+async function applyThroughLibrary(world: World): Promise<void> {
+  const { code, stdout, stderr } = await world.operator.applyThroughLibrary();
+  // The library has no option for the release of a new host.
+  const mayFail = world.outage !== undefined || world.releaseArgs.length > 0;
+  if (code !== 0 && mayFail) return world.checkAfterFailure();
+  if (code !== 0 || stdout + stderr !== '')
+    throw new Violation('convergence', `the library's apply fails or prints: ${stdout}${stderr}`);
+  await expectLivePlan(world, 0);
+}
+
 /** What the administrator may try before `apply --live`. */
 const commands: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   live: async () => {},
   apply: applyFiles,
   deploy,
+  library: applyThroughLibrary,
   bootstrap: (world) => applyAccess(world, ['bootstrap', '--yes']),
   'access-apply': (world) => applyAccess(world, ['access', 'apply', '--yes']),
   'try-deploy': (world) => runOnce(world, world.site.deployArgs),
@@ -57,6 +68,7 @@ const commandChains = [
   'live',
   'apply',
   'deploy',
+  'library',
   'apply,deploy',
   'apply,try-deploy',
   'try-live,deploy',
