@@ -20,7 +20,7 @@ function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: Us
   const lost = formatPermissions(subtractPermissions(before, rights));
   const gains = formatPermissions(subtractPermissions(rights, effectiveRolePermissions(live, step.role))).length > 0;
   const granted = `granted role ${role} ${step.permission.access}`;
-  if (lost.length === 0) return granted;
+  if (lost.length === 0) return gains ? granted : `role ${role} keeps ${formatPermissions(rights).join(', ')}`;
   return `${gains ? `${granted}, and ` : ''}revoked ${lost.join(', ')} from role ${role}`;
 }
 

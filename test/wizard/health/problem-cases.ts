@@ -67,7 +67,7 @@ const cases: readonly ProblemCase[] = [
     code: 'members-differ',
     text: /m2: in the plan, but not in the cluster/,
     healthy: false,
-    exitCodes: { status: 1, doctor: 1 },
+    exitCodes: { status: 1, doctor: 2 },
     edit: (plan, [client, peer]) =>
       plan.replace('access:', `  - { name: m2, host: 127.0.0.1, clientPort: ${client}, peerPort: ${peer} }\naccess:`),
     isReverted: true,
@@ -75,7 +75,7 @@ const cases: readonly ProblemCase[] = [
   {
     ...pendingEdit,
     code: 'edit-pending',
-    text: /settings of members: change pending \(restarts m1\)/,
+    text: /settings of members: change pending \(restarts m1; requests fail meanwhile\)/,
     exitCodes: { status: 0, doctor: 0 },
     edit: (plan) => plan.replace('name: demo,', 'name: demo, settings: { quota-backend-bytes: 100000000 },'),
     cause: ({ run }) => run(['apply', '--yes']),

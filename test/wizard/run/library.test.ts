@@ -32,7 +32,7 @@ for (const engine of ['included', 'etcd'] as const)
 
     const plan = readFileSync(folder.at('quorate.yaml'), 'utf8').replace('readwrite', 'read');
     const { applied, left } = await (await openCluster({ dir, plan })).apply();
-    t.like(applied.at(-1), { subject: 'role writer', effect: 'loses write prefix /app/' });
+    t.like(applied.at(-1), { subject: 'role writer', effect: 'read prefix /app/ instead of readwrite prefix /app/' });
     t.deepEqual([left, await cluster.changes()], [[], []]);
     await t.throwsAsync(client.put('/app/a', 'two'), { code: 'permission-denied' });
     t.is(await etcdctl('get', '/app/a', '--print-value-only'), 'one\n');

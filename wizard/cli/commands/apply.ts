@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { ApplyStep } from '../../apply/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
@@ -8,7 +9,9 @@ import type { PlannedApply } from '../../operations/apply/changes.js';
 import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { uploadCertificates } from '../../operations/deliveries/certificates.js';
+import { formatNames } from '../../operations/users/reconcile-report.js';
 import type { Plan } from '../../plan/plan.js';
+import { kitFiles, kitsFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import { chooseOne, confirmChange } from '../questions/ask.js';
@@ -42,9 +45,17 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const left = await applyChanges(workspace, planned, release);
   if (given.json === true) terminal.json({ dir, steps: planned.steps.map(stepJson), changes: planned.changes, left });
   reportManualSteps(terminal, left);
+  sayNewKits(workspace, planned.steps);
   if (left.length > 0) return exitCodes.pending;
   terminal.done(`${workspace.plan.cluster.name} matches its plan`);
   return exitCodes.done;
+}
+
+function sayNewKits({ plan, dir, report }: Workspace, steps: readonly ApplyStep[]): void {
+  const written = steps.filter(({ action }) => action === 'create' || action === 'replace');
+  const paths = new Set(written.map(({ artifact }) => artifact.path));
+  const names = plan.access.users.map(({ name }) => name).filter((name) => paths.has(kitFiles(name).certificate));
+  if (names.length > 0) report.say(`new client kits to hand out, in ${join(dir, kitsFolder)}: ${formatNames(names)}`);
 }
 
 const isAboutCluster = (error: unknown): boolean =>

@@ -12,9 +12,12 @@ const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-
 /** A longer subject does not push the effects of the others aside. */
 const maxSubjectWidth = 32;
 
-function describeState({ cluster, members }: Plan, { live: { serving } }: PlannedApply): string {
+function describeState({ cluster, members }: Plan, { live: { serving, list }, added, changes }: PlannedApply): string {
   if (serving.length === 0) return `${cluster.name} (no member responds)`;
-  return `${cluster.name} (${serving.length} of ${pluralize(members.length, 'member')} serving)`;
+  // Only the plan's members were asked, and a refused plan may not describe them.
+  if (changes.some(({ outcome }) => outcome === 'refused')) return cluster.name;
+  const size = list?.length ?? members.length - added.length;
+  return `${cluster.name} (${serving.length} of ${pluralize(size, 'member')} serving)`;
 }
 
 export function printChanges(terminal: Terminal, plan: Plan, planned: PlannedApply): void {
@@ -30,4 +33,9 @@ export function printChanges(terminal: Terminal, plan: Plan, planned: PlannedApp
 
 export function printChangeWarnings(terminal: Terminal, changes: readonly Change[]): void {
   for (const { warning } of changes) if (warning !== undefined) terminal.warnOnce(warning);
+}
+
+/** Says how to achieve the changes that `printChanges` has marked with "!". */
+export function printChangeHints(terminal: Terminal, changes: readonly Change[]): void {
+  for (const hint of new Set(changes.flatMap((change) => change.hint ?? []))) terminal.hint(hint);
 }

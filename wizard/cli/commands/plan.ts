@@ -14,7 +14,7 @@ import type { Style } from '../layout.js';
 import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
-import { printChanges, printChangeWarnings } from './changes.js';
+import { printChangeHints, printChanges, printChangeWarnings } from './changes.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { parseReleaseOptions } from './options.js';
@@ -51,7 +51,7 @@ async function compareWithCluster(terminal: Terminal, workspace: Workspace, give
     terminal.json({ dir, steps: steps.map(stepJson), changes, unknown: unknown.map(({ message }) => message) });
   else printChanges(terminal, plan, planned);
   printChangeWarnings(terminal, changes);
-  reportManualSteps(terminal, changes);
+  if (given.json !== true) printChangeHints(terminal, changes);
   if (unknown[0] !== undefined) throw unknown[0];
   if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
   if (changes.length > 0) return exitCodes.pending;
@@ -87,10 +87,13 @@ async function compareWithFiles(
     showDrift(terminal, drift);
   }
   printChangeWarnings(terminal, changes);
-  reportManualSteps(terminal, changes);
+  if (showsList) printChangeHints(terminal, changes);
+  else reportManualSteps(terminal, changes);
   if (changes.some(({ outcome }) => outcome === 'refused')) return code;
   if (!showsList) summarize(terminal, dir, { count, kept }, changes);
   else if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
+  if (planned !== undefined && code === exitCodes.done && changes.length === 0)
+    terminal.say(planned.unknown[0]?.message ?? 'no difference from the running cluster was found');
   return code;
 }
 

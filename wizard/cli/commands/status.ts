@@ -1,6 +1,7 @@
 import { privateMode } from '#pki';
 import { buildAccessMatrix } from '../../access/matrix.js';
 import { toUsersAndRoles } from '../../access/users-and-roles.js';
+import type { DoctorFinding } from '../../doctor/finding.js';
 import { findingJson } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
@@ -81,6 +82,16 @@ async function statusWithoutPlan(
   return report.healthy ? exitCodes.done : exitCodes.failed;
 }
 
+const maxNamedFiles = 3;
+
+/** One edit of the plan can change dozens of files. */
+function withFilesCounted(findings: readonly DoctorFinding[]): readonly DoctorFinding[] {
+  const [first, ...others] = findings.filter(({ code }) => code === 'file-differs');
+  if (first === undefined || others.length < maxNamedFiles) return findings;
+  const counted = { ...first, where: `${others.length + 1} files`, what: 'missing, or different from the plan' };
+  return [...findings.filter(({ code }) => code !== first.code), counted];
+}
+
 async function saySummary(context: Context, plan: Plan, summary: HealthSummary): Promise<void> {
   const { terminal } = context;
   sayTables(terminal, summary, context);
@@ -88,7 +99,7 @@ async function saySummary(context: Context, plan: Plan, summary: HealthSummary):
   if (summary.fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${summary.fingerprint}`);
   if (terminal.isOnScreen && summary.portal?.running && plan.portal)
     terminal.result(`the portal is running at ${portalUrl(plan.portal)}`);
-  sayFindings(terminal, summary.findings);
+  sayFindings(terminal, terminal.isBrief ? withFilesCounted(summary.findings) : summary.findings);
   await sayBootAdvice(context, summary);
 }
 

@@ -17,7 +17,10 @@ import { applyAccess, deleteUser } from '../../access/reconcile.js';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import type { AccessStep } from '../../access/steps.js';
 import { applyAccessChange, planAccessChange } from '../../access/sync.js';
+import type { UsersAndRoles } from '../../access/users-and-roles.js';
+import { effectiveRolePermissions } from '../../access/users-and-roles.js';
 import { verifyAccess } from '../../access/verify.js';
+import { formatPermissions } from '../../access/words.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
@@ -62,8 +65,22 @@ async function findDeleted({ plan, dir, now }: Workspace, facts: AccessFacts): P
   return { users, roles: abandonedRoles({ ...facts, plan: planFacts(plan.access, everDeclared) }, remaining) };
 }
 
-function describeAccessChange({ kind, name, action, because, diff }: AccessChange): Change {
-  const effect = diff.map((line) => line.replace(/^\+/, 'gains').replace(/^-/, 'loses')).join(', ') || because;
+/** Names the permissions on both sides, because the difference of two prefixes is a set of ranges that is hard to read. */
+function describeRoleChange(name: string, store: UsersAndRoles, target: UsersAndRoles): string | undefined {
+  const before = formatPermissions(effectiveRolePermissions(store, name));
+  const after = formatPermissions(effectiveRolePermissions(target, name));
+  const gone = before.filter((line) => !after.includes(line));
+  const added = after.filter((line) => !before.includes(line));
+  return gone.length > 0 && added.length > 0 ? `${added.join(', ')} instead of ${gone.join(', ')}` : undefined;
+}
+
+function describeAccessChange(
+  { kind, name, action, because, diff }: AccessChange,
+  store: UsersAndRoles,
+  target: UsersAndRoles,
+): Change {
+  const difference = diff.map((line) => line.replace(/^\+/, 'gains').replace(/^-/, 'loses')).join(', ');
+  const effect = (kind === 'role' && describeRoleChange(name, store, target)) || difference || because;
   return automaticChange(kind, action === 'create' ? 'add' : 'change', `${kind} ${quoteIfNeeded(name)}`, effect);
 }
 
@@ -92,10 +109,13 @@ export async function listAccessChanges(
     });
     return { changes: (await usersMissingFromPlan(plan, dir, now())).map(userRemoval), unknown: [error] };
   }
+  const { target } = desiredAccess(access.facts, { level: 'exact' });
   const differences = addPasswordChanges(planAccess(access.facts).changes, access.passwords);
   const { users, roles } = await findDeleted(workspace, access.facts);
   const changes = [
-    ...differences.filter(({ action }) => action !== 'keep').map(describeAccessChange),
+    ...differences
+      .filter(({ action }) => action !== 'keep')
+      .map((each) => describeAccessChange(each, access.facts.store, target)),
     ...users.map(userRemoval),
     ...roles.map((name) => automaticChange('role', 'remove', `role ${quoteIfNeeded(name)}`, 'is deleted')),
     ...(access.authIsOn ? [] : [await authChange(workspace, reachable)]),

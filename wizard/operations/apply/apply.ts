@@ -1,4 +1,4 @@
-// Makes the running cluster match the plan. `scoped.ts` has the commands that run only some of these phases.
+// Makes the running cluster match the plan. `scoped/` has the commands that run only some of these phases.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { usersMissingFromPlan } from '../../access/records/roster.js';

@@ -9,7 +9,7 @@ import { collectInventory } from '../../certificates/inventory/inventory.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { successfulResults } from '../../execution/concurrent.js';
+import { mapConcurrent, successfulResults } from '../../execution/concurrent.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { savedBackups } from '../../store/backup-files.js';
 import { servesKubernetes, withRootClient } from '../../store/client.js';
@@ -22,6 +22,8 @@ import { silentReporter } from '../../workspace/session.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { listChanges } from '../apply/changes.js';
+import { findAddedMembers, withoutMembers } from '../members/added.js';
+import { hasMemberTree } from '../members/written.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { observeServices } from '../service-findings.js';
 import { findOpenWatches } from '../users/open-watches.js';
@@ -38,14 +40,15 @@ export async function observeHealth(given: Workspace, depth: HealthDepth): Promi
   const { plan, dir, now, runtime, signal } = workspace;
   // Before any request: comparing thousands of client kits would use up its timeout.
   const files = await observeFiles(workspace).catch(asUnreadable);
-  const pendingInventory = observeInventory(workspace);
+  const existing = await withoutUnappliedMembers(workspace);
+  const pendingInventory = observeInventory(existing);
   const [inventory, cluster, edits, services, outdated, examination] = await Promise.all([
     pendingInventory,
     observeMembers(workspace, pendingInventory).catch(asUnreadable),
     'error' in files ? files : listChanges(workspace, { depth: 'quick' }, files.steps).catch(asUnreadable),
     observeServices(plan, workspace),
     findNewerCopy(workspace),
-    depth === 'full' ? examine(workspace) : undefined,
+    depth === 'full' ? examine(existing) : undefined,
   ]);
   signal.throwIfAborted();
   return {
@@ -67,6 +70,16 @@ export async function observeHealth(given: Workspace, depth: HealthDepth): Promi
     outdated,
     examination,
   };
+}
+
+/** A member that so far is only an entry in the plan has no certificates or ports to check. */
+async function withoutUnappliedMembers(workspace: Workspace): Promise<Workspace> {
+  const { plan, dir } = workspace;
+  const trees = await mapConcurrent(plan.members, ({ name }) => hasMemberTree(dir, name));
+  if (new Set(trees).size === 1) return workspace;
+  const added = await findAddedMembers(workspace);
+  const unapplied = plan.members.filter((member, at) => trees[at] === false && added.includes(member));
+  return withoutMembers(workspace, unapplied);
 }
 
 function asUnreadable(error: unknown): Unreadable {

@@ -24,7 +24,7 @@ judge('tmux', 'etcdctl').test(
     const declined = open();
     t.regex(
       await choose(declined, 'Apply these changes', 'No'),
-      /~ max-txn-ops 64 +restarts m1\n +~ role writer +loses write/,
+      /~ max-txn-ops 64 +restarts m1; requests fail meanwhile\n +~ role writer +read prefix \/app\/ instead/,
     );
     await declined.shows(/ended with 130/);
     t.notRegex(settings(), /MAX_TXN_OPS/);

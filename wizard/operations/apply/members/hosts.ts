@@ -10,6 +10,7 @@ import type { RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
+import type { LiveMembers } from '../../members/live.js';
 import type { Change } from '../change.js';
 import { refusedChange } from '../change.js';
 import type { ChangeList, MemberPhase } from './phase.js';
@@ -33,6 +34,7 @@ const uploadChanges = (names: readonly string[]): Change[] =>
 /** Plans the rollout that `apply` would run, which also checks the hosts. */
 async function previewRollout(
   workspace: Workspace,
+  live: LiveMembers,
   outdated: readonly string[],
   release: ReleaseOptions,
 ): Promise<ChangeList> {
@@ -53,7 +55,7 @@ async function previewRollout(
     ...changeOfMembers(membersWith(steps, 'switch-release'), newRelease ?? '', (names) => `is installed on ${names}`),
     ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),
     ...changeOfMembers(membersWith(steps, 'update-peer-url'), 'peer URLs', (names) => `updates those of ${names}`),
-    ...(await restartChanges(workspace, membersWith(steps, 'restart'), newRelease)),
+    ...(await restartChanges(workspace, live, membersWith(steps, 'restart'), newRelease)),
   ];
   return { changes, unknown: rollout.facts.flatMap(({ failure }) => failure ?? []) };
 }
@@ -75,7 +77,7 @@ export const hostMembers: MemberPhase = {
     const { changes, unknown } =
       depth === 'quick'
         ? ofDir
-        : await previewRollout(workspace, outdated, release).catch((error: unknown) => {
+        : await previewRollout(workspace, live, outdated, release).catch((error: unknown) => {
             if (error instanceof WizardError && error.code === 'host-failed') return { ...ofDir, unknown: [error] };
             const refused = error instanceof WizardError ? findDataLeftBehind(workspace, live, error) : [];
             if (refused.length === 0) throw error;

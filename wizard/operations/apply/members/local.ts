@@ -10,6 +10,7 @@ import { localDataFolder } from '../../../runtime/local/launch.js';
 import { dataFault } from '../../../runtime/local/member-faults.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import { withoutMembers } from '../../members/added.js';
+import { prepareAddedMembers } from '../../members/join.js';
 import { readWrittenMember } from '../../members/written.js';
 import { startCluster } from '../../up.js';
 import type { Change } from '../change.js';
@@ -32,7 +33,8 @@ async function findObstacles({ plan, dir }: Workspace, { member, present, host }
 }
 
 export const localMembers: MemberPhase = {
-  async list(workspace, { added, depth }) {
+  async list(workspace, { live, added, depth }) {
+    if (depth === 'full') await prepareAddedMembers(workspace, added);
     const { members } = withoutMembers(workspace, added).plan;
     const driver = await workspace.runtime.driver.openRollout(workspace, { members, scopes: new Set() });
     const facts = await driver.inspect();
@@ -44,7 +46,7 @@ export const localMembers: MemberPhase = {
     const changes = [
       ...obstacles.flat(),
       ...changeOfMembers(stopped, 'stopped members', (names) => `starts ${names}`),
-      ...(await restartChanges(workspace, outdated)),
+      ...(await restartChanges(workspace, live, outdated)),
       ...added.map(joinChange),
     ];
     return { changes, unknown: [] };

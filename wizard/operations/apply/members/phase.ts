@@ -4,6 +4,7 @@ import type { ApplyStep } from '../../../apply/apply.js';
 import type { WizardError } from '../../../errors/errors.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
+import { quorumSize } from '../../../plan/plan.js';
 import { memberTree } from '../../../workspace/layout.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import type { LiveMembers } from '../../members/live.js';
@@ -48,9 +49,16 @@ export const changeOfMembers = (
   effect: (names: string) => string,
 ): Change[] => (names.length === 0 ? [] : [automaticChange('member', 'change', subject, effect(names.join(', ')))]);
 
+function describeAvailability({ list }: LiveMembers, restarted: readonly string[]): string {
+  const voters = list?.filter(({ learner }) => !learner).length;
+  if (voters !== undefined && quorumSize(voters) === voters) return '; requests fail meanwhile';
+  return restarted.length > 1 ? ', one at a time' : '';
+}
+
 /** A change for each flag that differs. @param fallback the subject if DIR has the new settings already */
 export async function restartChanges(
   workspace: Workspace,
+  live: LiveMembers,
   names: readonly string[],
   fallback = 'settings of members',
 ): Promise<Change[]> {
@@ -62,7 +70,7 @@ export async function restartChanges(
       bySubject.set(subject, [...(bySubject.get(subject) ?? []), member.name]);
   }
   return [...bySubject].flatMap(([subject, affected]) =>
-    changeOfMembers(affected, subject, (list) => `restarts ${list}${affected.length > 1 ? ', one at a time' : ''}`),
+    changeOfMembers(affected, subject, (list) => `restarts ${list}${describeAvailability(live, affected)}`),
   );
 }
 
