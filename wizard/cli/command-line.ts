@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
-import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
+import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { withCaller } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
-import { findClosestMatch } from '../text/nearest.js';
+import { usageError } from '../errors/usage.js';
 import { version } from '../version.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
-import { commandGroups, commands } from './commands/catalogue.js';
+import { commandGroups, commands, groupNotes } from './commands/catalogue.js';
 import {
   type CliCommand,
   type Context,
@@ -18,12 +18,15 @@ import {
   type ParsedCommand,
 } from './commands/command.js';
 import { loadCommand } from './commands/loaders.js';
-import { commandSynonyms, etcdctlOnly, subcommandSynonyms } from './commands/synonyms.js';
-import { examplesText, groupByTask, helpFormat } from './help.js';
+import { isKnown, isOption, type Line, optionValue, splitLine, startsWith } from './guesses/line.js';
+import { localPhrases } from './guesses/synonyms.js';
+import { translate } from './guesses/translate.js';
+import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from './help.js';
 import { warnIfNodeOutdated } from './node-release.js';
 import { Passphrases } from './passphrases.js';
 import type { Terminal } from './terminal.js';
 import { cliInvocationName } from './typed.js';
+import type { Usage } from './usage.js';
 
 // Builds the commander parser from the command catalogue. Contains no command logic.
 
@@ -35,6 +38,11 @@ export interface Invocation {
   readonly now: () => Date;
   /** Those of the command that runs this one, so that nothing is asked twice. */
   readonly passphrases?: Passphrases;
+}
+
+function resolveDir(given: string | undefined): string {
+  const isInside = !existsSync(defaultDir) && existsSync(planFile) && existsSync(pkiFolder);
+  return resolve(given || (isInside ? '.' : defaultDir));
 }
 
 async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<Context> {
@@ -49,8 +57,6 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
       descriptor: given.caPassphraseFd,
       askForNew: given.yes !== true,
     });
-  const isInside = !existsSync(defaultDir) && existsSync(planFile) && existsSync(pkiFolder);
-  const folder = resolve(dir ?? (environment.QUORATE_DIR || (isInside ? '.' : defaultDir)));
   const run = (words: readonly string[]): Promise<ExitCode> =>
     parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const confirm = async (question: string): Promise<boolean> =>
@@ -59,7 +65,7 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
   return {
     terminal,
     report: terminal,
-    dir: folder,
+    dir: resolveDir(dir ?? environment.QUORATE_DIR),
     hasDirOption: dir !== undefined,
 
     signal,
@@ -77,13 +83,20 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
 function parent(program: Parser, words: readonly string[]): Parser {
   return words.reduce(
     (at, word) =>
-      at.commands.find((known) => known.name() === word) ?? at.command(word).summary(commandGroups[word] ?? ''),
+      at.commands.find((known) => known.name() === word) ??
+      at
+        .command(word)
+        .summary(commandGroups[word] ?? '')
+        .description(groupNotes[word] ?? ''),
     program,
   );
 }
 
 const addExamples = (parser: Parser, command: CliCommand, { terminal }: Invocation): Parser =>
-  parser.addHelpText('after', () => examplesText(command, terminal.columns));
+  parser.addHelpText(
+    'after',
+    () => `${globalOptionsText(terminal.columns)}\n${examplesText(command, terminal.columns)}`,
+  );
 
 function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
   for (const option of parser.options.filter(({ required, variadic }) => required && !variadic)) {
@@ -114,7 +127,10 @@ function addCommand(
   parser.action(async () => {
     // After an option, a mistyped command would be taken for a host of `init`.
     if (command.isDefault && program.args[0] !== command.name && parser.args.length > 0)
-      throw noCommand(String(parser.args[0]), undefined);
+      throw usageError(
+        `unexpected ${JSON.stringify(parser.args[0])} after an option`,
+        'put the command first; quorate --help lists the commands',
+      );
     const given = parser.optsWithGlobals<GlobalOptions>();
     const options = new Set(parser.options.map((option) => option.attributeName()));
     const named = parser.registeredArguments
@@ -164,53 +180,52 @@ function newProgram({ terminal }: Invocation): Parser {
       getOutHelpWidth: () => terminal.columns,
       getErrHelpWidth: () => terminal.columns,
     })
+    .showSuggestionAfterError(false)
     .exitOverride();
   for (const [flags, description] of Object.entries(globalOptions)) program.option(flags, description);
   return program;
 }
 
-/** Maps a commander exit to an exit code. Help and version succeed; anything else is a usage error, already printed. */
-function usageCode(error: CommanderError, { terminal, args }: Invocation): ExitCode {
-  if (error.exitCode === 0) return exitCodes.done;
-  if (error.code === 'commander.help') return exitCodes.usage;
-  const command = commands.findLast(({ name }) => ` ${args.join(' ')} `.startsWith(` ${name} `));
-  if (command === undefined || command.kind === 'passed') terminal.hint('quorate --help lists the commands');
-  else {
-    terminal.say(`usage: ${['quorate', command.name, ...Object.keys(command.arguments ?? {}), '[options]'].join(' ')}`);
-    terminal.hint(`quorate ${command.name} --help lists its options and examples`);
-  }
-  return exitCodes.usage;
+/** `help user add` -> `user add --help` */
+const withHelpOption = ({ words, rest }: Line): Line =>
+  words[0] === 'help' ? withHelpOption({ words: words.slice(1), rest: ['--help', ...rest] }) : { words, rest };
+
+async function translateForCluster(typed: Line, dir: string): Promise<Line> {
+  const line = translate(typed);
+  const meant = localPhrases.get(line.words.join(' '));
+  if (meant === undefined) return line;
+  const { mode } = await (await import('./guesses/situation.js')).readCluster(dir);
+  return mode === 'local' ? translate({ ...line, words: [meant] }) : line;
 }
 
-const isWord = (arg: string | undefined): arg is string => arg !== undefined && !arg.startsWith('-');
-
-/** Rejects unknown commands, which would otherwise be parsed as arguments of the default command `init`. */
-function refuseUnknown([first, second]: readonly string[]): void {
-  if (!isWord(first)) return;
-  const names = commands.map(({ name }) => name.split(' '));
-  const known = [...names.map(([word = '']) => word), 'help'];
-  if (etcdctlOnly.includes(first) || (first === 'user' && second === 'passwd'))
-    throw new WizardError('usage', `there is no command ${JSON.stringify(first === 'user' ? 'user passwd' : first)}`, {
-      hint: 'this is an etcdctl command; to connect with etcdctl, first load a client kit: . DIR/users/root/root.env',
-    });
-  if (!known.includes(first)) throw noCommand(first, commandSynonyms[first] ?? findClosestMatch(first, known));
-  const inGroup = names.flatMap(([group, word]) => (group === first && word !== undefined ? [word] : []));
-  if (inGroup.length === 0 || !isWord(second) || [...inGroup, 'help'].includes(second)) return;
-  const other = subcommandSynonyms[second];
-  const meant = other !== undefined && inGroup.includes(other) ? other : findClosestMatch(second, inGroup);
-  throw noCommand(`${first} ${second}`, meant && `${first} ${meant}`, first);
-}
-
-function noCommand(typed: string, meant: string | undefined, group?: string): WizardError {
-  const help = `quorate ${group === undefined ? '' : `${group} `}--help lists the commands`;
-  const hint = meant === undefined ? help : `did you mean quorate ${meant}?`;
-  return new WizardError('usage', `there is no command ${JSON.stringify(typed)}`, { hint });
+/** `user add ann --password secret` would add a second user, named after the password. */
+function refusePasswordValue({ words, rest }: Line): void {
+  const next = rest.includes('--password') ? rest[rest.indexOf('--password') + 1] : undefined;
+  if (startsWith(words, 'user add') && words.length > 2 && next !== undefined && !isOption(next))
+    throw usageError('--password takes no value', 'omit the value: the password is generated into the client kit');
 }
 
 /** Parses a command line and runs its command. @throws what the command throws */
 export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
-  const { args } = invocation;
-  refuseUnknown(args);
+  const { terminal, environment } = invocation;
+  const typed = withHelpOption(splitLine(invocation.args));
+  const givenDir = optionValue(typed, '--dir') || environment.QUORATE_DIR || undefined;
+  const dir = resolveDir(givenDir);
+  const line = await translateForCluster(typed, dir);
+  const usage: Usage = { line, dir, givenDir, terminal, interactive: terminal.interactive };
+  if (!isKnown(line.words)) {
+    await (await import('./usage.js')).reportUnknownCommand(usage, typed.words);
+    return exitCodes.usage;
+  }
+  refusePasswordValue(line);
+  if (
+    line.words.length === 0 &&
+    line.rest.some((arg) => ['--help', '-h'].includes(arg)) &&
+    !line.rest.includes('--all')
+  ) {
+    terminal.result(overviewText(terminal.columns));
+    return exitCodes.done;
+  }
   let code: ExitCode = exitCodes.done;
   const program = newProgram(invocation);
   for (const command of commands) {
@@ -223,10 +238,12 @@ export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
   }
   groupByTask(program);
   try {
-    await program.parseAsync(args, { from: 'user' });
+    await program.parseAsync([...line.words, ...line.rest], { from: 'user' });
     return code;
   } catch (error) {
-    if (error instanceof CommanderError) return usageCode(error, invocation);
-    throw error;
+    if (!(error instanceof CommanderError)) throw error;
+    if (error.exitCode === 0) return exitCodes.done;
+    if (error.code !== 'commander.help') await (await import('./usage.js')).explainParseError(usage, error);
+    return exitCodes.usage;
   }
 }

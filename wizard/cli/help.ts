@@ -1,6 +1,6 @@
 import { type Command, Help, type HelpConfiguration } from 'commander';
-import { helpSections } from './commands/catalogue.js';
-import type { CliCommand } from './commands/command.js';
+import { everydayCommands, helpSections } from './commands/catalogue.js';
+import { type CliCommand, defaultDir, type HelpTexts } from './commands/command.js';
 import { wrapCommand, wrapText } from './wrap.js';
 
 // Formats --help: lines fit the terminal and wrap between words.
@@ -8,7 +8,12 @@ import { wrapCommand, wrapText } from './wrap.js';
 const descriptionColumnsMin = 40;
 
 /** Formats a term and its description. The description goes on separate lines if the terms leave too little room. */
-function formatItem(term: string, termWidth: number, description: string, { helpWidth = 80 }: Help): string {
+function formatItem(
+  term: string,
+  termWidth: number,
+  description: string,
+  { helpWidth = 80 }: Pick<Help, 'helpWidth'>,
+): string {
   if (description === '') return `  ${term}`;
   const column = termWidth + 4;
   const isBeside = helpWidth - column >= descriptionColumnsMin;
@@ -17,7 +22,45 @@ function formatItem(term: string, termWidth: number, description: string, { help
   return isBeside ? `  ${term.padEnd(termWidth + 2)}${text.slice(column)}` : `  ${term}\n${text}`;
 }
 
-export const helpFormat: HelpConfiguration = { showGlobalOptions: true, formatItem };
+export const helpFormat: HelpConfiguration = { formatItem };
+
+export const globalOptionsText = (columns: number): string =>
+  wrapText('\nFor --dir and the other options of every command, see quorate help --all.', columns);
+
+const overviewExamples: HelpTexts = {
+  quorate: 'set up a cluster, with questions',
+  'quorate user add ann --role app-writer': 'give a user access',
+  'quorate init db1 db2 db3 --files-only': 'write systemd units for three hosts',
+};
+
+function twoColumns(rows: HelpTexts, columns: number): readonly string[] {
+  const width = Math.max(...Object.keys(rows).map((term) => term.length));
+  const fits = Object.values(rows).every((text) => width + 4 + text.length <= columns);
+  return Object.entries(rows).map(([term, text]) =>
+    fits ? `  ${term.padEnd(width + 2)}${text}` : formatItem(term, width, text, { helpWidth: columns }),
+  );
+}
+
+/** `quorate --help`, which fits on one screen. */
+export function overviewText(columns: number): string {
+  const others = Object.values(helpSections)
+    .flat()
+    .filter((name) => !(name in everydayCommands) && name !== 'help');
+  return [
+    'Usage: quorate [command] [options]',
+    '',
+    'Everyday commands:',
+    ...twoColumns(everydayCommands, columns),
+    '',
+    'Examples:',
+    ...twoColumns(overviewExamples, columns),
+    '',
+    wrapText(`Other commands: ${others.toSorted().join(', ')}`, columns, '  '),
+    '',
+    wrapText(`The cluster's folder (DIR) is ${defaultDir}; --dir selects another one.`, columns),
+    wrapText('quorate COMMAND --help explains a command; quorate help --all lists them all.', columns),
+  ].join('\n');
+}
 
 /** Lists the program's commands under the headings of `helpSections`, and in their order. */
 export function groupByTask(program: Command): void {

@@ -142,7 +142,7 @@ const catalogue = {
     hosts: ({ recover, script }) => (recover === true ? 'none' : script === undefined ? 'deploy' : 'read'),
   }),
   bootstrap: defineCommand({
-    summary: 'apply users and roles of the plan to a running cluster, enable auth, and verify it',
+    summary: 'enable auth on a running cluster, with the users and roles of the plan, and verify it',
     options: {
       '-y, --yes': 'enable auth without asking, even if clients would be locked out',
       '--clients <paths...>':
@@ -298,11 +298,27 @@ export const commands: readonly CliCommand[] = Object.entries(catalogue).map(([n
   ...command,
 }));
 
-/** The headings of `quorate --help` with the first words of their commands, the most common first. */
+/** The commands that `quorate --help` describes, each on one line of 80 columns. */
+export const everydayCommands: Readonly<Record<string, string>> = {
+  init: 'set up a cluster here or on servers, or only write its files',
+  status: 'show health, leader, and when certificates expire',
+  plan: 'show what an edit of DIR/quorate.yaml would change',
+  apply: 'make the cluster match DIR/quorate.yaml',
+  up: 'start the members on this machine',
+  down: 'stop them; their data is kept',
+  user: 'add, list and remove users, and grant them roles',
+  role: 'define which keys a role can read and write',
+  invite: 'create a link with which a user gets a certificate',
+  cert: 'list, issue, renew, revoke and export certificates',
+  snapshot: 'save and restore backups',
+  doctor: 'find problems, and say how to fix them',
+};
+
+/** The headings of `quorate help --all` with the first words of their commands, the most common first. */
 export const helpSections: Readonly<Record<string, readonly string[]>> = {
-  'Set up a cluster': ['init', 'deploy', 'up', 'down', 'plan', 'apply', 'bootstrap', 'adopt', 'kubeadm'],
+  'Set up a cluster': ['init', 'deploy', 'up', 'down', 'plan', 'apply', 'adopt', 'kubeadm'],
   'Check it': ['status', 'doctor', 'logs', 'kv', 'monitoring'],
-  'Give access': ['user', 'role', 'invite', 'join', 'portal', 'device', 'access'],
+  'Give access': ['user', 'role', 'invite', 'join', 'portal', 'device', 'access', 'bootstrap'],
   'Maintain and recover it': ['upkeep', 'cert', 'member', 'snapshot', 'recover', 'pull', 'compact', 'defrag'],
   Other: ['serve', 'program', 'completion', 'version', 'help'],
 };
@@ -317,4 +333,9 @@ export const commandGroups: Readonly<Record<string, string>> = {
   member: 'list, add, remove and replace members of a cluster',
   kv: 'read, write and watch keys of any etcd-compatible cluster',
   snapshot: 'save, verify and restore snapshots',
+};
+
+/** The introduction to a group's own help. */
+export const groupNotes: Readonly<Record<string, string>> = {
+  user: 'For an application, use "user add", which creates its key here. For a person, use "quorate invite": the key is created on their machine, and the certificate can renew automatically.',
 };

@@ -1,0 +1,300 @@
+// What to do instead of a command or option that Quorate does not have, or that would mean something else here.
+// Advice is destructive only if what was typed is, and never does the opposite.
+
+import { basename, dirname, join, resolve } from 'node:path';
+import { quoteShellIfNeeded } from '#templates/shell';
+import { rootUserAndRole } from '../../plan/plan.js';
+import { accessTypes } from '../../plan/values.js';
+import { kitFiles, kitFolder, manifestFolder, membersFolder, planFile } from '../../workspace/layout.js';
+import { passwordVariable } from '../given-secrets.js';
+import { addMember, destroy, followLogs, restart, scale, start, stop, upgrade } from './member-advice.js';
+import { type Advice, editPlanStep, step } from './situation.js';
+
+/** Advice that is always the same. */
+const run =
+  (text: string, words: string): Advice =>
+  () => [step(text, words)];
+
+/** Advice that passes on the first argument. */
+const runOn =
+  (text: string, words: string, placeholder: string): Advice =>
+  ({ operands }) => [step(text, words, operands[0] ?? placeholder)];
+
+const edit =
+  (change: string): Advice =>
+  (situation) => [editPlanStep(situation, change)];
+
+const say =
+  (text: string): Advice =>
+  () => [{ text }];
+
+const all =
+  (...parts: readonly Advice[]): Advice =>
+  (situation) =>
+    parts.flatMap((part) => part(situation));
+
+const sourceLine = (dir: string, user: string): string =>
+  `. ${quoteShellIfNeeded(join(dir, kitFiles(user).environment))}`;
+
+const useKit: Advice = ({ dir, operands, value, cluster }) => {
+  const names = [...operands, value('--user', '--as')];
+  const user = cluster.plan?.access.users.find(({ name }) => names.includes(name))?.name ?? rootUserAndRole;
+  return [
+    { text: `the client kit of ${user}, with endpoints, certificate and key, is ${join(dir, kitFolder(user))}` },
+    { text: `to use it in this shell: ${sourceLine(dir, user)}` },
+  ];
+};
+
+const useEtcdctl: Advice = ({ dir }) => [
+  { text: `use etcdctl for this, after loading a client kit: ${sourceLine(dir, rootUserAndRole)}` },
+];
+
+const generateFiles: Advice = ({ cluster, dir }) => {
+  const text = 'to write systemd units and certificates without contacting a host (--static-pods for manifests)';
+  if (cluster.mode === 'none') return [step(text, 'init HOST… --files-only')];
+  if (cluster.mode === 'local' || cluster.mode === 'external')
+    return [step(text, 'init HOST… --files-only --dir NEW_FOLDER')];
+  const folder = join(dir, cluster.mode === 'statefulset' ? manifestFolder : membersFolder);
+  return [step(`the members' files are in ${folder}; to update them after an edit of the plan`, 'apply')];
+};
+
+const createCluster = all(
+  run('for a cluster on this machine', 'init'),
+  run('to install one on servers over SSH', 'init HOST…'),
+  run('to only write the files for servers', 'init HOST… --files-only'),
+);
+
+const usePlanFile =
+  (name: 'plan' | 'apply'): Advice =>
+  ({ cluster, dir, operands, value, apply }) => {
+    const file = value('-f', '--file', '--filename', '--config') ?? operands[0] ?? 'FILE';
+    const words = name === 'apply' ? apply : name;
+    const own = join(dir, planFile);
+    if (cluster.mode === 'none' && basename(file) === planFile)
+      return [step("name the plan's folder instead", words, '--dir', dirname(file))];
+    if (cluster.mode === 'none')
+      return [step('for a new cluster', name === 'apply' ? 'init --answers' : 'init --dry-run --answers', file)];
+    return [step(`the plan is always ${own}${resolve(file) === own ? '' : '; make your changes there'}`, words)];
+  };
+
+/** etcdctl's `ROLE read KEY --prefix` is no synonym: it replaces the access to that range, and Quorate adds to it. */
+const changePermission =
+  (verb: 'add' | 'grant' | 'revoke'): Advice =>
+  (situation) => {
+    const [role = 'ROLE', ...others] = situation.operands;
+    const typed = [...others, situation.value('--access', '--permission', '--perm')];
+    const access = accessTypes.find((type) => typed.includes(type)) ?? (verb === 'revoke' ? 'readwrite' : 'read');
+    const prefix = others.find((word) => word !== access) ?? 'PREFIX';
+    return [
+      step(`for ${access} access to all keys with this prefix`, `role ${verb}`, role, `--${access}`, prefix),
+      editPlanStep(situation, "for a single key or a range, edit the role's permissions"),
+    ];
+  };
+
+const changeRoleOfUser =
+  (verb: 'grant' | 'revoke'): Advice =>
+  ({ operands, value }) => {
+    const user = value('--user') ?? operands[0] ?? 'USER';
+    return [step(`to ${verb} a role`, `user ${verb}`, user, value('--role', '--roles') ?? operands[1] ?? 'ROLE')];
+  };
+
+const changePassword: Advice = (situation) => {
+  const { cluster, dir, operands, apply } = situation;
+  const [name = 'NAME'] = operands;
+  const file = join(dir, kitFiles(name).password);
+  if (cluster.plan?.access.users.some((user) => user.name === name && user.password))
+    return [step(`write the new password to ${file}, then run`, apply)];
+  return [editPlanStep(situation, `to generate a password into ${file}, set "password: true" for ${name}`)];
+};
+
+const addAddress: Advice = (situation) => {
+  const name = situation.value('--san', '--add-san', '--dns', '--ip') ?? 'NAME';
+  return [editPlanStep(situation, `for another name in a member's certificate, give it "addresses: [${name}]"`)];
+};
+
+const issueCertificate: Advice = ({ operands: [name], value }) => {
+  const more = value('--san');
+  return [
+    step('for a server', 'cert issue server', name ?? 'HOST', ...(more === undefined ? [] : [more])),
+    step('for a user of the cluster', 'user add', name ?? 'NAME', '--role', 'ROLE'),
+  ];
+};
+
+const signRequest: Advice = ({ operands, value }) => {
+  const file = value('--csr') ?? operands[0] ?? 'FILE';
+  return [
+    step('for a user (--until 30d limits the access)', 'user approve', file, '--role', value('--role') ?? 'ROLE'),
+    step('for a server', 'cert issue server --csr', file),
+  ];
+};
+
+const explainAccess = run('to test whether a user may read or write a key', 'access explain USER KEY');
+const showStatus = run('for the members, the leader, alarms, and whether auth is enabled', 'status');
+const listKeys: Advice = ({ operands }) => [
+  step('to list keys', 'kv get --as root --keys-only --prefix', operands[0] ?? ''),
+];
+const renewCertificates: Advice = ({ operands }) => [
+  operands.length === 0
+    ? step('to renew all certificates now', 'cert renew --all')
+    : step('to renew the certificates of a user or member', 'cert renew', basename(operands[0] ?? '', '.crt')),
+];
+
+/**
+ * Each row has what was typed, after the translation of synonyms, and its advice. What was typed is one of:
+ * - the first words of an unknown command; the longest match wins
+ * - an unknown option, after its command or group unless it is for all
+ * - a command and `…`, for too many or too few arguments
+ */
+const rows: readonly (readonly [typed: string, advice: Advice])[] = [
+  // The cluster and its members
+  ['create, new, setup, install, provision, init --hosts, init --host, init --servers, init --local', createCluster],
+  ['generate, gen, render, template, systemd, unit, units, manifest, manifests, config generate', generateFiles],
+  ['export systemd, export units, init --systemd, init --no-ssh, init --offline, init --no-deploy', generateFiles],
+  [
+    'up --members, up --nodes, up --replicas',
+    run('the size is chosen when the cluster is created', 'init --members N'),
+  ],
+  ['import', run('to manage an existing cluster', 'adopt --endpoints URL --cacert FILE --cert FILE --key FILE')],
+  ['member start, up …', start],
+  ['stop, shutdown, member stop, down …', stop],
+  ['restart, reboot, member restart, rollout restart', restart],
+  ['destroy, teardown, uninstall, undeploy, purge, apply --destroy, down --volumes, down --purge', destroy],
+  ['upgrade, member upgrade', upgrade],
+  ['scale, resize, member scale', scale],
+  ['member add …, member add --peer-urls, member add --host, member add --address, member add --name', addMember],
+  ['member promote, member add --learner', run('a new member joins as a learner and is promoted', 'member list')],
+  ['member update, member edit, member set, member move', edit("change the member's host, ports or addresses")],
+  ['logs -f, logs --follow', followLogs],
+  ['events, audit, history', all(run('for changes of access', 'access history'), run("for members' logs", 'logs'))],
+  ['show, describe, inspect, state, top, leader, alarm, endpoint, rollout, wait, auth status, status …', showStatus],
+  ['member show, member status, member health, member leader, status --watch', showStatus],
+  ['alarm disarm, repair, fix', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
+  ['check, verify, test, debug', run('to find problems in the files and in the running cluster', 'doctor')],
+  ['metrics, prometheus, dashboard', run('to write the files for Prometheus and Grafana', 'monitoring FOLDER')],
+  ['portal start, portal up, ui', run('to run the portal in the background', 'portal --detach')],
+
+  // The plan
+  [
+    'config, configure, edit, patch, update, reload, apply --set',
+    edit("change cluster.settings (etcd's flags) or any other field"),
+  ],
+  ['set', all(run('to write a key', 'kv put KEY VALUE'), edit("for one of etcd's flags, change cluster.settings"))],
+  ['config show, config list', ({ dir }) => [{ text: `the configuration is the file ${join(dir, planFile)}` }]],
+  ['validate, lint, config validate, config check', run('to check the plan without the cluster', 'plan --offline')],
+  ['preview, refresh, drift, apply --dry-run, apply --check, plan --out', run('to see what apply would do', 'plan')],
+  ['apply …, apply -f, apply --file, apply --filename, apply --config', usePlanFile('apply')],
+  ['plan …, plan -f, plan --file, plan --filename, plan --config', usePlanFile('plan')],
+  ['init -f, init --file, init --config', run('to create a cluster from a plan file', 'init --answers FILE')],
+  [
+    'context, workspace, use, config use-context, --context, --chdir',
+    say('each cluster has a folder: select it with --dir or QUORATE_DIR'),
+  ],
+  ['init --json, up --json', run('omit it, and afterwards run', 'status --json')],
+
+  // Keys
+  ['kv list', listKeys],
+  ['ls, list', all(listKeys, run('for users; role, member and cert have a list too', 'user list'))],
+  [
+    'delete, rm, remove',
+    all(run('to delete a key', 'kv del KEY'), say('for a user, role or member, put that word before the name')),
+  ],
+  ['txn, lease, lock, elect, move-leader, make-mirror, downgrade, endpoint hashkv, check perf, etcdctl', useEtcdctl],
+  ['kv --lease, kv --ttl, kv --prev-kv, kv --sort-by, kv --order, kv --consistency', useEtcdctl],
+  ['kv get --count-only', say('with --json, the field "count" has the number of keys')],
+  ['kv --recursive, kv -r', say('--prefix selects all keys that begin with the given one')],
+
+  // Access
+  ['env, output, login, connect, shell, kubeconfig, credentials, kit, whoami', useKit],
+  ['user env, user export, user credentials, user config, user bundle', useKit],
+  ['auth, can-i, access check, access test, user check, user can', explainAccess],
+  ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
+  ['auth disable', all(say('Quorate keeps auth enabled, and has no command that disables it'), explainAccess)],
+  ['permissions, rbac, access list, access show', run('for who can read and write which keys', 'access matrix')],
+  ['role show', run('for the permissions and users of every role', 'role list')],
+  ['role add …, role add --prefix, role add --access, role add --permission', changePermission('add')],
+  ['role grant-permission, role grant …, role grant --prefix, role update, role edit', changePermission('grant')],
+  ['role revoke-permission, role revoke …, role revoke --prefix', changePermission('revoke')],
+  ['grant, user grant …, user grant --role, user update, user edit', changeRoleOfUser('grant')],
+  ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
+  ['user revoke --role, user disable, user lock', changeRoleOfUser('revoke')],
+  ['revoke, user revoke …', all(changeRoleOfUser('revoke'), runOn('to revoke certificates', 'cert revoke', 'NAME'))],
+  [
+    'user add --read, user add --write, user add --readwrite, user add --prefix',
+    run('permissions belong to a role, which --role then names', 'role add ROLE --read PREFIX'),
+  ],
+  [
+    'user rename',
+    ({ operands }) => [
+      step(
+        'a name is permanent: add the new one, and later remove the old one',
+        'user add',
+        operands[1] ?? 'NAME',
+        '--role',
+        'ROLE',
+      ),
+    ],
+  ],
+  ['passwd, user passwd, user password', changePassword],
+  [
+    'user add --password, user add --new-user-password',
+    say('--password takes no value: the password is generated into the client kit'),
+  ],
+  ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
+  [
+    'user add --ttl, user add --days, user add --not-after, user grant --ttl, user grant --for',
+    say('--until 30d, or a date, limits the access'),
+  ],
+  ['user approve --days, user approve --not-after', say('--until 30d, or a date, limits the access')],
+  ['token, ca token, onboard', run('for a link with which a user gets a certificate', 'invite NAME --role ROLE')],
+
+  // Certificates and backups
+  ['issue, cert add, cert generate, ca certificate', issueCertificate],
+  ['sign, approve, cert sign, cert approve, ca sign, user sign', signRequest],
+  ['csr, cert request, cert csr', run('to create a key and a certificate signing request', 'user request NAME')],
+  ['renew, rotate, cert rotate, ca renew, cert renew --force', renewCertificates],
+  ['cert rekey, ca rekey, user rotate', runOn('for a new key and certificate', 'cert renew --new-key', 'NAME')],
+  ['cert renew --san, cert renew --add-san, cert renew --dns, cert renew --ip, cert add-san, cert update', addAddress],
+  ['cert --not-after, cert --ttl, cert --validity', say('cert issue and cert renew take the validity as --days N')],
+  [
+    'cert check, cert expiring, cert needs-renewal, cert list --expiring',
+    all(
+      run('for those that expire soon', 'cert list --expires-within 30'),
+      run('to check chains and keys', 'cert verify'),
+    ),
+  ],
+  ['cert fingerprint, cert status, cert expiry', runOn('for its names, dates and fingerprint', 'cert show', 'NAME')],
+  ['cert remove', runOn('a certificate stays valid until it expires or is revoked', 'cert revoke', 'NAME')],
+  ['cert p12, cert bundle, cert format', run('for another format', 'cert export NAME --format pkcs12')],
+  [
+    'export',
+    all(
+      run('for users and roles', 'access export'),
+      run('for the data', 'snapshot save'),
+      run('for a certificate', 'cert export NAME --format pem'),
+    ),
+  ],
+  ['ca, cert ca, cert root', run('to print the CA certificate', 'cert show ca --pem')],
+  [
+    'ca init, ca add',
+    run('the CA is created with the cluster, or with the first certificate', 'cert issue server HOST'),
+  ],
+  ['ca import', run('to use an existing CA', 'cert ca-import CERTIFICATE KEY')],
+  ['ca rotate, rotate-ca', run("to replace the CA and all certificates, which can't be undone", 'cert rotate-ca')],
+  [
+    'schedule, snapshot schedule, snapshot enable, snapshot save --schedule, cert renew --daemon',
+    run('for daily backups and certificate renewal', 'upkeep --install'),
+  ],
+  [
+    'snapshot list',
+    ({ dir, cluster }) => [
+      step(
+        `daily backups are in ${resolve(dir, cluster.plan?.upkeep?.backups?.folder ?? 'backups')}; for the last one`,
+        'upkeep --status',
+      ),
+    ],
+  ],
+];
+
+export const adviceTable: ReadonlyMap<string, Advice> = new Map(
+  rows.flatMap(([typed, advice]) => typed.split(', ').map((each) => [each, advice] as const)),
+);

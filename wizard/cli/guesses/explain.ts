@@ -1,0 +1,130 @@
+// Finds the hints for a command line that can't run.
+
+import type { NextStep } from '../../errors/hints.js';
+import { findClosestMatch } from '../../text/nearest.js';
+import { type CliCommand, connectionOptions } from '../commands/command.js';
+import { adviceTable } from './advice.js';
+import {
+  findCommand,
+  firstWords,
+  flagsOf,
+  isOption,
+  type Line,
+  optionValue,
+  ownFlagsOf,
+  startsWith,
+  subcommandsOf,
+} from './line.js';
+import { readCluster, step } from './situation.js';
+import { formatOptions, nouns } from './synonyms.js';
+import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
+
+/** A command line after the translation of synonyms, and where it was typed. */
+export interface Attempt {
+  readonly line: Line;
+  readonly dir: string;
+  readonly interactive: boolean;
+}
+
+const destructiveWords =
+  /^(?:remove|revoke|replace|restore|recover|reject|rotate-ca|del|down|compact|drop|data|prune|force|uninstall|withdraw|backup|new-cluster|finish)\b/;
+
+/** A similar spelling is no reason to suggest a destructive word, or `deploy` for `undeploy`. */
+function findMistyped(typed: string, valid: readonly string[]): string | undefined {
+  const meant = findClosestMatch(typed, valid);
+  if (meant === undefined || destructiveWords.test(meant)) return undefined;
+  const negation = /^(?:un|no-?|dis|de)/;
+  return negation.test(typed) === negation.test(meant) ? meant : undefined;
+}
+
+/** Any other option is assumed to take a value. */
+const switches = ['--prefix', '--from-key', '--follow', '-f', '--force', '--yes', '-y', '--json'];
+
+const argumentsOf = ({ words, rest }: Line): readonly string[] => [
+  ...words,
+  ...rest.filter((arg, at) => {
+    const before = rest[at - 1] ?? '';
+    return !isOption(arg) && (!isOption(before) || before.includes('=') || switches.includes(before));
+  }),
+];
+
+/** Keeps a suggested command on the cluster that `--endpoints` has named. */
+function withConnection(suggested: NextStep, line: Line): NextStep {
+  const { command } = suggested;
+  const entry = command && findCommand(command);
+  if (command === undefined || entry === undefined || optionValue(line, '--endpoints') === undefined) return suggested;
+  if (!flagsOf(entry).has('--endpoints') || command.includes('--as'))
+    return { command, text: `${suggested.text} (for the cluster of the plan, not that of --endpoints)` };
+  const flags = Object.keys(connectionOptions).map((syntax) => syntax.replace(/ .*/, ''));
+  const given = flags.flatMap((flag) => {
+    // etcdctl's --user may contain the password.
+    const value = flag === '--user' ? optionValue(line, flag)?.replace(/:.*/s, '') : optionValue(line, flag);
+    return value === undefined || command.includes(flag) ? [] : [flag, value];
+  });
+  return { ...suggested, command: [...command, ...given] };
+}
+
+/** @param keys of the table; the first that exists is used @param name the words before the arguments */
+async function advise({ line, dir, interactive }: Attempt, keys: readonly string[], name: string): Promise<NextStep[]> {
+  const [advice] = keys.flatMap((key) => adviceTable.get(key) ?? []);
+  if (advice === undefined) return [];
+  const steps = advice({
+    cluster: await readCluster(dir),
+    dir,
+    operands: argumentsOf(line).slice(name.split(' ').length),
+    apply: interactive ? 'apply' : 'apply --live',
+    value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],
+  });
+  return steps.map((each) => withConnection(each, line));
+}
+
+async function explainAmbiguous(attempt: Attempt): Promise<readonly NextStep[]> {
+  const { line } = attempt;
+  const [verb = '', what = '', ...names] = line.words;
+  const forKey = withConnection(step(`for the key "${what}"`, 'kv', verb, what), line);
+  const words = nouns.has(what) ? translateWords([what, verb === 'del' ? verb : 'get', ...names]) : [what];
+  if (!nouns.has(what) && !adviceTable.has(what))
+    return [withConnection(step('for the cluster', what === 'logs' ? what : 'status'), line), forKey];
+  if (what === 'keys' && verb === 'get') return [...(await advise(attempt, ['kv list'], 'get keys')), forKey];
+  if (findCommand(words) !== undefined)
+    return [withConnection({ text: `for the ${what}`, command: words }, line), forKey];
+  return [...(await explainCommand({ ...attempt, line: { ...line, words } })), forKey];
+}
+
+export async function explainCommand(attempt: Attempt): Promise<readonly NextStep[]> {
+  const { words } = attempt.line;
+  if (isAmbiguous(words)) return explainAmbiguous(attempt);
+  const [first = '', second = ''] = words;
+  const key = [`${first} ${second}`, first].find((each) => adviceTable.has(each) && startsWith(words, each));
+  if (key !== undefined) return advise(attempt, [key], key);
+  const isGroup = firstWords.includes(first);
+  const valid = isGroup ? subcommandsOf(first) : [...firstWords, 'help'];
+  const meant = findMistyped(isGroup ? second : first, valid);
+  const program = isGroup ? `quorate ${first}` : 'quorate';
+  if (meant !== undefined) return [{ text: `did you mean ${program} ${meant}?` }];
+  return [{ text: `the commands${isGroup ? ` of ${first}` : ''} are ${valid.join(', ')}` }];
+}
+
+export async function explainOption(
+  attempt: Attempt,
+  command: CliCommand,
+  typed: string,
+): Promise<readonly NextStep[]> {
+  const { name } = command;
+  const flag = withTwoDashes(typed);
+  const advice = await advise(attempt, [`${name} ${flag}`, `${name.split(' ')[0]} ${flag}`, flag], name);
+  if (advice.length > 0) return advice;
+  const flags = flagsOf(command);
+  if (flags.has(flag)) return [{ text: `${flag} takes no value` }];
+  if (formatOptions.includes(flag) && flags.has('--json') && optionValue(attempt.line, typed) === 'yaml')
+    return [{ text: 'the output is text, or JSON with --json' }];
+  // Without the dashes, which would make all short names similar.
+  const names = [...flags.keys()].filter((each) => each.startsWith('--')).map((each) => each.slice(2));
+  const meant = findMistyped(flag.replace(/^-+/, ''), names);
+  if (meant !== undefined) return [{ text: `did you mean --${meant}?` }];
+  const own = [...ownFlagsOf(command).keys()].filter((each) => each.startsWith('--'));
+  return [{ text: `the options of ${name} are ${[...own, '--dir', '--help'].join(', ')}` }];
+}
+
+export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
+  advise(attempt, [`${name} …`], name);

@@ -1,0 +1,128 @@
+// Advice that depends on who runs the members.
+
+import { join } from 'node:path';
+import { quoteShellIfNeeded } from '#templates/shell';
+import type { NextStep } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { commonLayout } from '../../runtime/host-layout.js';
+import { kubectlCommand } from '../../runtime/statefulset/kubectl.js';
+import { manifestFolder, planFile, runFolder } from '../../workspace/layout.js';
+import { type Advice, editPlanStep, type Situation, step } from './situation.js';
+
+/** @param advise is called only for a cluster whose members' files Quorate writes */
+const forOwnMembers =
+  (advise: (situation: Situation, plan: Plan) => readonly NextStep[]): Advice =>
+  (situation) => {
+    const { cluster, dir } = situation;
+    if (cluster.mode === 'none')
+      return [{ text: `there is no valid plan at ${join(dir, planFile)}; --dir selects the folder of a cluster` }];
+    if (cluster.mode === 'external')
+      return [{ text: `Quorate does not run the members of ${cluster.plan.cluster.name}: use the tool that does` }];
+    return advise(situation, cluster.plan);
+  };
+
+const namedMembers = ({ operands }: Situation, { members }: Plan): readonly string[] =>
+  members.map(({ name }) => name).filter((name) => operands.includes(name));
+
+const manifestMoves = {
+  start: "put the member's manifest into /etc/kubernetes/manifests",
+  stop: "move the member's manifest out of /etc/kubernetes/manifests",
+  restart: "move the member's manifest out of /etc/kubernetes/manifests, and back once its pod has stopped",
+};
+
+/** How to do it with systemd, the kubelet or kubectl. */
+function manually(action: keyof typeof manifestMoves, situation: Situation, plan: Plan): NextStep {
+  const { name, run } = plan.cluster;
+  if (run === 'statefulset') {
+    const scale = `scale statefulset/${name} --replicas=${action === 'stop' ? 0 : plan.members.length}`;
+    const words = action === 'restart' ? `rollout restart statefulset/${name}` : scale;
+    return { text: `to ${action} all members: ${kubectlCommand(plan)} ${words}` };
+  }
+  const named = namedMembers(situation, plan);
+  const where = named.length === 0 ? 'on each host' : `on the host of ${named.join(', ')}`;
+  const pace = action === 'restart' && named.length !== 1 ? ', one at a time' : '';
+  const how = run === 'systemd' ? `sudo systemctl ${action} ${commonLayout(plan).service}` : manifestMoves[action];
+  return { text: `${where}${pace}: ${how}` };
+}
+
+export const start = forOwnMembers((situation, plan) =>
+  situation.cluster.mode === 'local'
+    ? [step('to start every member that is not running', 'up --detach')]
+    : [manually('start', situation, plan)],
+);
+
+export const stop = forOwnMembers((situation, plan) =>
+  situation.cluster.mode === 'local'
+    ? [step('local members are stopped together, and keep their data', 'down')]
+    : [manually('stop', situation, plan)],
+);
+
+export const restart = forOwnMembers((situation, plan) => {
+  const { mode } = situation.cluster;
+  if (mode === 'local')
+    return [step('stop all members; they keep their data', 'down'), step('then start them', 'up --detach')];
+  if (mode === 'deployed') return [step('for a rolling restart', 'deploy --restart', ...namedMembers(situation, plan))];
+  return [manually('restart', situation, plan)];
+});
+
+export const destroy = forOwnMembers((situation, plan) => {
+  const { cluster, dir, operands, value } = situation;
+  const target = value('-target', '--target') ?? operands.find((word) => word !== plan.cluster.name);
+  if (target !== undefined) return [step('to remove one member from the cluster', 'member remove', target)];
+  if (cluster.mode === 'deployed')
+    return [step('to uninstall the members; it asks before it deletes their data', 'deploy --remove')];
+  if (cluster.mode === 'statefulset') {
+    const manifests = quoteShellIfNeeded(join(dir, manifestFolder));
+    return [{ text: `to delete everything but the volumes: ${kubectlCommand(plan)} delete -f ${manifests}` }];
+  }
+  if (cluster.mode !== 'local')
+    return [manually('stop', situation, plan), { text: 'then delete the files that you copied there, and the data' }];
+  const dataDirs = [plan.cluster, ...plan.members].flatMap(({ dataDir }) => dataDir ?? []);
+  return [
+    step('stop the members', 'down'),
+    { text: `then delete ${[dir, ...dataDirs].join(' and ')}; the data and the CA are lost permanently` },
+  ];
+});
+
+export const upgrade = forOwnMembers((situation, plan) => {
+  const { mode } = situation.cluster;
+  const isEtcd = plan.cluster.engine === 'etcd';
+  if (isEtcd && ['static-pod', 'statefulset'].includes(plan.cluster.run))
+    return [editPlanStep(situation, 'set cluster.image to the next minor version')];
+  if (mode === 'statefulset') return [editPlanStep(situation, 'set cluster.image to the new image')];
+  if (mode !== 'deployed')
+    return [{ text: `install the new ${isEtcd ? 'etcd' : 'Quorate'} where the members run` }, ...restart(situation)];
+  return isEtcd
+    ? [step('for a rolling upgrade, one minor version at a time', 'deploy --etcd VERSION')]
+    : [step('install the new Quorate on this machine, then run', situation.apply)];
+});
+
+export const followLogs = forOwnMembers((situation, plan) => {
+  const { run, name } = plan.cluster;
+  const [member] = namedMembers(situation, plan);
+  if (run === 'local') {
+    const folder = quoteShellIfNeeded(join(situation.dir, runFolder));
+    return [{ text: `to follow the log: tail -f ${folder}/${member ?? '*'}.log` }];
+  }
+  if (run === 'statefulset')
+    return [{ text: `to follow the log: ${kubectlCommand(plan)} logs -f ${member ?? `statefulset/${name}`}` }];
+  const line = run === 'systemd' ? `journalctl -fu ${commonLayout(plan).service}` : 'crictl logs -f CONTAINER';
+  return [{ text: `on the member's host: sudo ${line}` }];
+});
+
+export const addMember = forOwnMembers(({ cluster, operands, value }, { members }) => {
+  const name = operands[0] ?? value('--name') ?? 'NAME';
+  const peer = URL.parse(value('--peer-urls') ?? '');
+  const freePort = Math.max(...members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort])) + 1;
+  const proposed = cluster.mode === 'local' ? `127.0.0.1:${freePort}` : (value('--host', '--address') ?? 'HOST');
+  const address = peer?.port ? `${peer.hostname}:${Number(peer.port) - 1},${peer.port}` : proposed;
+  return [step('a new member needs a name and an address', 'member add', name, address)];
+});
+
+/** Adding or removing, whichever leads to the wanted number. */
+export const scale = forOwnMembers((situation, { members }) => {
+  const wanted = Number(situation.value('--replicas', '--members', '--nodes') ?? situation.operands.at(-1));
+  if (wanted === members.length) return [step(`the plan already has ${wanted} members`, 'member list')];
+  if (wanted < members.length) return [step('remove one member at a time', 'member remove NAME')];
+  return addMember({ ...situation, operands: [] });
+});

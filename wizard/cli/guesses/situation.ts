@@ -1,0 +1,47 @@
+// What advice depends on: the rest of the command line, and who runs the members.
+
+import { join } from 'node:path';
+import { readText } from '#pki';
+import type { NextStep } from '../../errors/hints.js';
+import { parsePlanText } from '../../plan/parse.js';
+import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { planFile } from '../../workspace/layout.js';
+
+/** `deployed`: Quorate installed the members over SSH. `systemd`, `static-pod`: it has only written their files. */
+export type Cluster =
+  | { readonly mode: 'none'; readonly plan?: undefined }
+  | { readonly mode: Plan['cluster']['run'] | 'deployed'; readonly plan: Plan };
+
+export interface Situation {
+  readonly cluster: Cluster;
+  readonly dir: string;
+  /** The arguments after the words that chose the advice. */
+  readonly operands: readonly string[];
+  /** The command that puts an edit of the plan into effect. */
+  readonly apply: string;
+  /** The value of the first of these options that has one. */
+  value(...flags: readonly string[]): string | undefined;
+}
+
+export type Advice = (situation: Situation) => readonly NextStep[];
+
+export const step = (text: string, words: string, ...values: readonly string[]): NextStep => ({
+  text,
+  command: [...words.split(' '), ...values],
+});
+
+/** @param change such as `set pki.certDays` */
+export const editPlanStep = ({ dir, apply }: Situation, change: string): NextStep =>
+  step(`${change} in ${join(dir, planFile)}, then run`, apply);
+
+/** A missing or invalid plan is reported by the command that the advice names. */
+export async function readCluster(dir: string): Promise<Cluster> {
+  const path = join(dir, planFile);
+  try {
+    const { plan } = parsePlanText(await readText(path), path);
+    return { plan, mode: (await runtimeFor(plan).driver.isDeployed(dir)) ? 'deployed' : plan.cluster.run };
+  } catch {
+    return { mode: 'none' };
+  }
+}

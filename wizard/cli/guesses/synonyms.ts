@@ -1,0 +1,97 @@
+// Words of etcdctl, kubectl, terraform, step and systemctl that mean exactly the same as Quorate's, and therefore run.
+// Anything that is only similar belongs in advice.ts. A result that is no command, such as `destroy`, is looked up there.
+
+/** Turns `{ remove: 'delete, rm' }` into a map from each synonym to its meaning. */
+const bySynonym = (table: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
+  new Map(Object.entries(table).flatMap(([meant, all]) => all.split(', ').map((typed) => [typed, meant] as const)));
+
+/** What a command acts on. It may follow the verb, as in `delete user`. */
+export const nouns = bySynonym({
+  user: 'user, users',
+  role: 'role, roles',
+  member: 'member, members, node, nodes',
+  cert: 'cert, certs, certificate, certificates',
+  device: 'device, devices',
+  snapshot: 'snapshot, snapshots, backup, backups',
+  kv: 'kv, keys',
+  endpoint: 'endpoint, endpoints',
+  ca: 'ca',
+  auth: 'auth',
+  config: 'config, settings',
+  cluster: 'cluster',
+});
+
+/** The word after a noun. */
+export const verbs = bySynonym({
+  add: 'create, new',
+  remove: 'delete, del, rm',
+  list: 'ls',
+  show: 'get, describe, inspect, info, view',
+});
+
+/** The first words of a command line. `$` means that no other word follows. */
+export const phrases = bySynonym({
+  'kv get': 'get, kv show',
+  'kv put': 'put, kv set',
+  'kv del': 'del, kv remove',
+  'kv watch': 'watch',
+  'up --detach': 'start',
+  status:
+    'health, ps, info, cluster-info, cluster $, cluster show, endpoint $, endpoint health, endpoint status, ' +
+    'member status $, member health $',
+  plan: 'diff',
+  doctor: 'diagnose',
+  logs: 'log, member logs',
+  compact: 'compaction',
+  defrag: 'defragment',
+  completion: 'completions',
+  invite: 'user invite',
+  'user list': 'users $, user show $',
+  'user grant': 'user grant-role, user add-role',
+  'user revoke': 'user revoke-role, user remove-role',
+  'role list': 'roles $, role show $',
+  'member list': 'members $, nodes $, member show $',
+  'device list': 'devices $',
+  'cert list':
+    'certs $, certificates $, cert show $, cert status $, cert expiry $, cert expiration $, cert check-expiration',
+  'cert crl': 'crl $',
+  'cert show ca': 'ca show $',
+  'cert revoke': 'ca revoke',
+  'snapshot save': 'backup $, cluster backup, snapshot add, snapshot take',
+  'snapshot status': 'snapshot show, snapshot verify, snapshot check',
+  'snapshot restore': 'restore',
+  'snapshot list': 'snapshots $, backups $, snapshot show $',
+  destroy: 'cluster remove',
+  create: 'cluster add',
+  '': 'cluster',
+});
+
+/** These mean the same only for members on this machine. */
+export const localPhrases = bySynonym({ down: 'stop, shutdown' });
+
+/** Options that choose an output format in other tools. */
+export const formatOptions: readonly string[] = ['-o', '--output', '-w', '--write-out', '--format'];
+
+/** Their values for what Quorate prints by default. */
+export const textFormats: readonly string[] = ['table', 'wide', 'simple', 'text'];
+
+/** Options, after their command unless they apply to every command that has the result. An empty result is the default. */
+export const options = bySynonym({
+  // Without --live, this would only write files.
+  '--live --yes': 'apply --auto-approve',
+  '--yes': '--auto-approve, --assume-yes',
+  '--role': '--roles',
+  '--endpoints': '--endpoint',
+  '--cacert': '--ca-cert',
+  '--san': '--sans, --dns, --ip',
+  '--readwrite': '--read-write, --rw',
+  '--until': '--expires, --expires-in',
+  '--expires-within': 'cert list --expires-in, --expiring-within',
+  '--lines': 'logs --tail, logs -n',
+  '--members': '--nodes, --replicas, --size',
+  '--name': 'init --cluster-name',
+  '--new-key': '--rekey',
+  '--detach': '--background',
+  '--out': '-o, --output, --out-dir, --output-dir',
+  '': 'status --cluster, defrag --cluster, plan --detailed-exitcode, user add --no-password, user show --detail',
+});
