@@ -117,9 +117,7 @@ const keyRow = ({ keyFile, keyIsElsewhere }: Kit): string =>
     : `| ${markdownCode(fileName(keyFile))} | your private key. Anyone who has it can sign in as you: keep its mode at 0600, and never send it |`;
 
 const environmentRow = ({ environmentFile }: Kit): string =>
-  isPath(environmentFile)
-    ? `| ${markdownCode(fileName(environmentFile))} | the same settings, with the paths of the machine where this kit was made; ${markdownCode('quorate user kit')} adapts them |`
-    : `| ${markdownCode(environmentFile)} | the same settings, for this folder: ${markdownCode(`. ./${environmentFile}`)} |`;
+  `| ${markdownCode(fileName(environmentFile))} | the same settings, for this folder: ${markdownCode(`. ./${fileName(environmentFile)}`)} |`;
 
 const passwordText = ({ passwordFile }: Kit): string =>
   passwordFile === undefined

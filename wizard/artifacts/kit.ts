@@ -8,6 +8,7 @@ import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.j
 import { kitFiles, kitFolder } from '../workspace/layout.js';
 import { privateFolderMode } from './artifact.js';
 import type { Artifact } from './kinds.js';
+import { addRelocation } from './kit-location.js';
 
 // The client kit of a user: a folder with certificate, key, CA certificate, settings and README.
 
@@ -74,7 +75,7 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
       path: files.environment,
       mode: privateMode,
       title: `etcdctl settings of ${user.name}`,
-      content: kitEnvironment(kit),
+      content: addRelocation(kitEnvironment(kit), user.name),
     },
     {
       kind: 'file',

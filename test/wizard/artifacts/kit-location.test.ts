@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
 import { addKitLookup, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
+import { appliedCluster } from '../run/cluster.js';
 
 const settings = kitEnvironment({
   user: 'ann',
@@ -47,3 +48,25 @@ test('only the unchanged lines of the lookup are exempt from validation', (t) =>
   t.is(removeKitLookup(addKitLookup(settings)), settings);
   t.regex(removeKitLookup(addKitLookup(settings).replace('pwd', 'whoami')), /whoami/);
 });
+
+for (const shell of ['bash', 'zsh', 'dash', 'fish'])
+  judge(shell).test(`${shell} finds the files of a kit in DIR, and of a copy`, async (t) => {
+    const original = (await appliedCluster(t, { count: 1 })).at('users/app');
+    const home = temporaryFolder(t);
+    const copy = join(home, "kit's $copy");
+    cpSync(original, copy, { recursive: true });
+    const uses = (folder: string, cwd: string, line: string): void => {
+      const script = `${line} && printenv ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY`;
+      const ended = spawnSync(shell, [shell === 'fish' ? '-c' : '-euc', script], {
+        cwd,
+        encoding: 'utf8',
+        env: { PATH: process.env.PATH, HOME: home },
+        stdio: ['ignore', 'pipe', 'pipe'],
+      });
+      t.like(ended, { stdout: `${folder}/ca.crt\n${folder}/app.crt\n${folder}/app.key\n`, stderr: '' }, line);
+    };
+    uses(original, copy, `. '${original}/app.env'`);
+    if (['bash', 'zsh'].includes(shell)) uses(copy, home, '. kit*/app.env');
+    rmSync(original, { recursive: true });
+    uses(copy, copy, '. ./app.env');
+  });

@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
+import { removeRelocation } from '../../artifacts/kit-location.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { kitFiles } from '../../workspace/layout.js';
@@ -38,7 +39,9 @@ export async function writePackedKit(dir: string, name: string, file: string): P
   const files = Object.fromEntries(
     paths.flatMap((path, position) => {
       const text = texts[position];
-      return text === undefined ? [] : [[basename(path), text] as const];
+      if (text === undefined) return [];
+      // `user kit` adapts the paths when it unpacks, and its earlier versions reject these lines.
+      return [[basename(path), path === environment ? removeRelocation(text, name) : text] as const];
     }),
   );
   const passphrase = generatePassword();

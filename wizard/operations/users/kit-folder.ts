@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { quoteShell, quoteShellIfNeeded } from '#templates';
-import { removeKitLookup } from '../../artifacts/kit-location.js';
+import { addRelocation, removeKitLookup, removeRelocation } from '../../artifacts/kit-location.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteValue } from '../../text/shown.js';
@@ -37,7 +37,7 @@ export async function findKit(folder: string): Promise<KitFolder> {
     throw noKit(`${folder} is not a client kit: ${quoteValue(name)} is not a valid user name`);
   const settings = await readText(join(folder, environment));
   if (settings.includes('\r')) throw windowsLines(join(folder, environment));
-  const unexpected = removeKitLookup(settings)
+  const unexpected = removeKitLookup(removeRelocation(settings, name))
     .split('\n')
     .find((line) => !settingLine.test(line));
   if (unexpected !== undefined)
@@ -88,14 +88,15 @@ export async function installKitKey(
   const { ca, environment } = pathsIn(folder, name);
   const settings = await readText(environment);
   const paths = { CACERT: ca, CERT: certificate, KEY: key };
-  const own = Object.entries(paths).reduce(
+  const absolute = Object.entries(paths).reduce(
     (text, [variable, path]) =>
       text.replace(
         new RegExp(`^export ETCDCTL_${variable}=.*$`, 'm'),
         () => `export ETCDCTL_${variable}=${quoteShell(path)}`,
       ),
-    settings,
+    removeKitLookup(removeRelocation(settings, name)),
   );
+  const own = addRelocation(absolute, name);
   if (own === settings) return;
   // The README first, because the settings still contain the old path.
   await updateReadme(folder, settings);
