@@ -27,7 +27,7 @@ import { type AuthorityKey, isOnToken } from '../token/key.js';
 import { canSignAuthorities } from '../verify/chain.js';
 import { type AuthorityChain, type Certificate, parseCertificate, pemOf, rootOf } from '../x509/certificate.js';
 import { generateKey, type KeyType, keyFromPem, keyToPem } from '../x509/keys.js';
-import { clientCaProfile, profileName, reservedMemberNames, resolveProfile } from '../x509/profiles.js';
+import { clientCaProfile, profileName, profiles, reservedMemberNames, resolveProfile } from '../x509/profiles.js';
 import { type NewAuthority, type NewAuthorityOptions, newAuthority, publicKeyFields } from './create.js';
 import {
   type AuthorityMaterial,
@@ -72,6 +72,17 @@ export interface IntermediateCaOptions {
   readonly now: Date;
 }
 
+/** Options in which these fields may be omitted. */
+type WithDefaults<Options, Field extends keyof Options> = Omit<Options, Field> & Partial<Pick<Options, Field>>;
+
+const defaultKeyType: KeyType = 'ecdsa-p256';
+
+/** By default, a certificate is valid from now, for the usual time of its profile. */
+const validityOf = ({ profile, days, now }: { profile: LeafRequest['profile']; days?: number; now?: Date }) => ({
+  days: days ?? resolveProfile(profile).daysDefault,
+  now: now ?? new Date(),
+});
+
 /** Issues certificates. The CA's key never leaves this object. */
 export class Authority implements AuthorityChain {
   readonly certificate: Certificate;
@@ -99,9 +110,9 @@ export class Authority implements AuthorityChain {
    * not in a file yet. Calls may run concurrently.
    * @throws PkiError `request-refused` with every reason, `key-unreadable`, or a file error
    */
-  async issue(wanted: IssueRequest): Promise<Issued> {
-    const request = fitToConstraints(wanted, this);
-    const { keyPem, keyType, now } = request;
+  async issue(wanted: WithDefaults<IssueRequest, 'now' | 'days' | 'keyType'>): Promise<Issued> {
+    const request = fitToConstraints({ ...wanted, ...validityOf(wanted) }, this);
+    const { keyPem, keyType = defaultKeyType, now } = request;
     const given = keyPem === undefined ? undefined : keyFromPem(keyPem, 'the key to be certified');
     const reasons = requestFindings(request, this, now, given);
     if (reasons.length > 0) rejectRequest(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
@@ -113,8 +124,8 @@ export class Authority implements AuthorityChain {
    * Certifies the key of a CSR. Everything but the key comes from `request`, not from the CSR.
    * @throws PkiError `request-refused` with every reason, including those about the CSR
    */
-  async certify(wanted: CertifyRequest): Promise<Certified> {
-    const request = fitToConstraints(wanted, this);
+  async certify(wanted: WithDefaults<CertifyRequest, 'now' | 'days'>): Promise<Certified> {
+    const request = fitToConstraints({ ...wanted, ...validityOf(wanted) }, this);
     const { csr, now } = request;
     assertCsrAllowed(request, this.certificate, this.issuers);
     const certified = await this.#certify(request, now, csr.publicKey);
@@ -201,11 +212,13 @@ interface AuthorityContents {
  * Creates a CA and its folder in one step. After an error there is no folder.
  * @throws PkiError `authority-exists`, `request-refused` with every reason, `passphrase-refused`, or a file error
  */
-export async function createAuthority(options: CreateAuthorityOptions): Promise<Authority> {
-  const { folder, now, passphrase } = options;
+export async function createAuthority(
+  options: WithDefaults<CreateAuthorityOptions, 'now' | 'days' | 'keyType'>,
+): Promise<Authority> {
+  const { folder, passphrase, now = new Date(), days = profiles.root.daysDefault, keyType = defaultKeyType } = options;
   if (passphrase !== undefined) checkPassphrase(passphrase);
   await rejectExistingAuthority(folder);
-  const made = await newAuthority(options);
+  const made = await newAuthority({ ...options, now, days, keyType });
   await writeAuthority(folder, made, now, passphrase);
   if (isOnToken(made.key)) made.key.close();
   return openAuthority(folder, options.token?.pin ?? passphrase);
