@@ -9,14 +9,40 @@ import { planSchema } from './schema.js';
 
 type Issue = z.core.$ZodIssue;
 
-/** The names of all fields that a plan can have. */
-function knownFields(): readonly string[] {
-  const names = new Set<string>();
-  JSON.stringify(z.toJSONSchema(planSchema, { io: 'input', unrepresentable: 'any' }), (key, value: object) => {
-    if (key === 'properties') for (const name of Object.keys(value)) names.add(name);
-    return value;
-  });
-  return [...names];
+/** The fields of each group, by its path without list positions: `access.users`. */
+type KnownFields = ReadonlyMap<string, readonly string[]>;
+
+function knownFields(): KnownFields {
+  const groups = new Map<string, readonly string[]>();
+  const visit = (schema: z.core.JSONSchema._JSONSchema | undefined, path: readonly string[]): void => {
+    if (typeof schema !== 'object') return;
+    for (const [name, field] of Object.entries(schema.properties ?? {})) {
+      const group = path.join('.');
+      groups.set(group, [...new Set(groups.get(group)).add(name)]);
+      visit(field, [...path, name]);
+    }
+    for (const inner of [schema.items, schema.anyOf, schema.oneOf].flat()) visit(inner, path);
+  };
+  visit(z.toJSONSchema(planSchema, { io: 'input', unrepresentable: 'any' }), []);
+  return groups;
+}
+
+/** What other tools call a member's `addresses`. */
+const altNameFields = /^(?:(?:extra|cert|serverCert)?sans?|altNames|dnsNames|hostnames)$/i;
+
+function unknownFieldHint(field: string, path: PlanPath, known: KnownFields): string {
+  const valid = known.get(path.filter((step) => typeof step === 'string').join('.')) ?? [];
+  const meant = findClosestMatch(field, valid);
+  // A file for `access apply` has only a part of the plan.
+  if (meant === field) return 'this field belongs in the plan';
+  if (meant !== undefined) return `did you mean ${meant}?`;
+  if (altNameFields.test(field)) return "more names for a member's certificates go in its field addresses";
+  const homes = [...known].flatMap(([group, fields]) => (fields.includes(field) ? group || 'the top level' : []));
+  return [
+    ...(homes.length > 0 ? [`it belongs in ${homes.join(' or ')}`] : []),
+    ...(field.includes('-') ? ["etcd's flags go in cluster.settings"] : []),
+    valid.length > 0 ? `the fields here are ${valid.join(', ')}` : 'remove it here',
+  ].join('; ');
 }
 
 const typeNames: Readonly<Record<string, string>> = {
@@ -49,23 +75,17 @@ function wrongChoice(values: readonly unknown[], actual: unknown, path: PlanPath
   return errorFinding(path, what, choices.length === 1 ? `write ${choices.join()}` : hint);
 }
 
-function unknownField(field: string, path: PlanPath, known: readonly string[]): PlanFinding {
+function unknownField(field: string, path: PlanPath, known: KnownFields): PlanFinding {
   if (field.includes('\u00a0'))
     return errorFinding(
       [...path, field],
       'has a no-break space (U+00A0), probably pasted from a web page',
       'type a space instead',
     );
-  const meant = findClosestMatch(field, known);
-  const hint = meant === undefined ? 'docs/plan-file.md lists the fields' : `did you mean ${meant}?`;
-  return errorFinding(
-    [...path, field],
-    'unknown field',
-    meant === field ? 'this field belongs to another part of the plan' : hint,
-  );
+  return errorFinding([...path, field], 'unknown field', unknownFieldHint(field, path, known));
 }
 
-function findingsOf(issue: Issue, plan: unknown, known: readonly string[]): PlanFinding[] {
+function findingsOf(issue: Issue, plan: unknown, known: KnownFields): PlanFinding[] {
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   const actual = valueAt(plan, ...path);
   switch (issue.code) {
