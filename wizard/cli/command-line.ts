@@ -212,7 +212,7 @@ export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
   const givenDir = optionValue(typed, '--dir') || environment.QUORATE_DIR || undefined;
   const dir = resolveDir(givenDir);
   const line = await translateForCluster(typed, dir);
-  const usage: Usage = { line, dir, givenDir, terminal, interactive: terminal.interactive };
+  const usage: Usage = { line, dir: terminal.path(dir), givenDir, terminal, interactive: terminal.interactive };
   if (!isKnown(line.words)) {
     await (await import('./usage.js')).reportUnknownCommand(usage, typed.words);
     return exitCodes.usage;

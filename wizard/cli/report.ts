@@ -20,7 +20,8 @@ const isExplained = (error: unknown): error is Explained =>
 
 export function printPlanFinding(terminal: Terminal, finding: PlanFinding): void {
   const label = finding.severity === 'error' ? terminal.paint('red', 'error:') : terminal.paint('yellow', 'warning:');
-  const lines = [`${label} ${formatPlanFinding(finding)}`];
+  const shown = finding.file === undefined ? finding : { ...finding, file: terminal.path(finding.file) };
+  const lines = [`${label} ${formatPlanFinding(shown)}`];
   if (finding.hint !== undefined) lines.push(hintLine(terminal, finding.hint));
   const text = lines.join('\n');
   // Some paths through the wizard read the plan more than once.

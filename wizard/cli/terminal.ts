@@ -1,5 +1,6 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
+import { relativeToCwd } from '../text/paths.js';
 import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../text/shown.js';
 import {
   type Fact,
@@ -244,6 +245,11 @@ export class Terminal {
   /** Rewrites `quorate` commands in a text to match how it was invoked. `say` already does this. */
   typed(text: string): string {
     return this.#options.typed?.(text) ?? text;
+  }
+
+  /** A path on this machine, for display. Scripts and logs get it in full. */
+  path(absolute: string): string {
+    return this.isOnScreen ? relativeToCwd(absolute) : absolute;
   }
 
   /** Prints a message only the first time that it occurs. */

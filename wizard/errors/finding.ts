@@ -12,6 +12,8 @@ export interface PlanFinding extends Finding {
   readonly path: PlanPath;
   /** A plan with warnings can be used. */
   readonly severity: 'error' | 'warning';
+  /** For a warning that only the commands which review the whole plan print. */
+  readonly isMinor?: true;
   readonly file?: string;
   /** From 1. */
   readonly line?: number;

@@ -167,7 +167,10 @@ function keysElsewhere({ users }: PlanParts): PlanFinding[] {
 function usersWithoutRoles({ users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => value.roles.length === 0 && value.name !== rootUserAndRole)
-    .map(({ path, value }) => warningFinding(path, `${value.name} has no role and can neither read nor write`));
+    .map(({ path, value }) => ({
+      ...warningFinding(path, `${value.name} has no role and can neither read nor write`),
+      isMinor: true,
+    }));
 }
 
 function lifetimes({ pki }: PlanParts): PlanFinding[] {

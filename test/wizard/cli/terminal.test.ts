@@ -40,3 +40,15 @@ test('a terminal gets the result, the warnings and three next steps; a script ge
   t.regex(output(true, true), /detail.*- d\n$/s);
   t.is(output(false), 'done\ndetail\na: quorate up\nb\nc\nd\nwarning: late\n');
 });
+
+test('paths within the working directory are shortened only on a terminal', (t) => {
+  const shown = (isTTY: boolean, path: string): string => {
+    const options = { stdout: { isTTY }, stderr: { isTTY } };
+    return new Terminal(options as ConstructorParameters<typeof Terminal>[0]).path(path);
+  };
+  const here = process.cwd();
+  t.is(shown(true, `${here}/quorate/users`), 'quorate/users');
+  t.is(shown(true, `${here}/-a`), './-a');
+  t.is(shown(true, `${here}2/quorate`), `${here}2/quorate`);
+  t.is(shown(false, `${here}/quorate`), `${here}/quorate`);
+});

@@ -131,3 +131,12 @@ test("a second request with another key does not replace a user's approved one",
   t.regex(stderr, /another request of ann was approved before: .*users\/ann\/ann\.csr\nhint: if ann has a new key/);
   t.is(readFileSync(cluster.at('users/ann/ann.crt'), 'utf8'), certificate);
 });
+
+test('user approve --until gives the roles of a CSR an end date', async (t) => {
+  const cluster = await appliedCluster(t, { count: 1 });
+  const folder = temporaryFolder(t);
+  await request(folder, 'ann');
+  const { code, stderr } = await approve(cluster, folder, 'ann', 'writer', '--until', '2099-01-31');
+  t.is(code, 0, stderr);
+  t.regex(readFileSync(cluster.at('quorate.yaml'), 'utf8'), /until:[\s{]+writer: "?2099-01-31/);
+});

@@ -70,7 +70,7 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
     ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
     if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });
     else {
-      terminal.result(path);
+      terminal.result(terminal.path(path));
       printDoctorFindings(terminal, unsafe);
     }
     sayWritten(context, plan, leftOut);
@@ -96,7 +96,7 @@ async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): P
   const { added, removed } = await refreshAdoptedMembers(plan, dir, members, ca);
   const path = join(dir, planFile);
   if (given.json === true) terminal.json({ plan: path, added, removed });
-  else terminal.result(path);
+  else terminal.result(terminal.path(path));
   if (removed.length > 0) terminal.say(`removed from the plan: ${removed.join(', ')}`);
   if (added.length > 0) terminal.say(`added to the plan: ${added.join(', ')}`);
   terminal.say(

@@ -25,7 +25,7 @@ import { readPlan } from './plan-file.js';
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
   const { terminal, dir } = context;
-  const workspace = openWorkspace(context, await readPlan(context));
+  const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
   const asks = terminal.interactive && given.yes !== true;
   const release = parseReleaseOptions(given);
   if (given.live !== true && (!asks || given.json === true)) {

@@ -120,7 +120,7 @@ async function writeScripts(
     resolve(String(given.script)),
     parseReleaseOptions(given),
   ))
-    terminal.result(path);
+    terminal.result(terminal.path(path));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
   if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: ${command('bootstrap')}`);
 }

@@ -47,7 +47,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
 async function examine(context: Context, given: Options<'doctor'>): Promise<readonly DoctorFinding[]> {
   if ((await resolveConnectionOptions(context, given)).endpoints !== undefined)
     return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, context));
-  const workspace = openWorkspace(context, await readPlan(context));
+  const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
   return findProblems(await observeHealth(workspace, 'full'), context.now());
 }
 

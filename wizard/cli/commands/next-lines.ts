@@ -33,14 +33,18 @@ function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | un
 }
 
 /** Example commands for a running cluster, using etcdctl if it is installed and needs no tunnel. */
-export async function exampleCommandLines(plan: Plan, { dir }: Context, isDirect = true): Promise<readonly string[]> {
+export async function exampleCommandLines(
+  plan: Plan,
+  { dir, terminal }: Context,
+  isDirect = true,
+): Promise<readonly string[]> {
   const user = exampleUser(plan);
   const key = exampleKey(plan, user);
   const put = key === undefined ? undefined : `put ${quoteShellIfNeeded(key)} world`;
   const status = command('status');
   if (isDirect && (await findInPath('etcdctl')))
     return [
-      `. ${quoteShellIfNeeded(join(dir, kitFiles(user.name).environment))}`,
+      `. ${quoteShellIfNeeded(terminal.path(join(dir, kitFiles(user.name).environment)))}`,
       `etcdctl ${put ?? 'endpoint health'}`,
       status,
     ];

@@ -1,3 +1,4 @@
+import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { modeOf, pathExists, readTextIfPresent } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
@@ -8,22 +9,30 @@ import { type Plan, standalonePlan } from '../../plan/plan.js';
 import { currentSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
 import { printPlanFinding } from '../report.js';
-import type { Context } from './command.js';
+import { type Context, defaultDir } from './command.js';
+import { noteOtherKit } from './other-kit.js';
+
+interface ReadOptions {
+  /** Also print the warnings that most commands omit. */
+  readonly allWarnings?: boolean;
+}
 
 /** Reads the plan in DIR and prints its warnings; returns undefined if there is none. @throws WizardError `plan-refused` */
-export async function findPlan({ dir, terminal }: Context): Promise<Plan | undefined> {
+export async function findPlan(context: Context, { allWarnings }: ReadOptions = {}): Promise<Plan | undefined> {
+  const { dir, terminal } = context;
   const path = join(dir, planFile);
   const text = await readTextIfPresent(path);
   if (text === undefined) return undefined;
   const { plan, warnings } = parsePlanText(text, path);
-  for (const warning of warnings) printPlanFinding(terminal, warning);
+  for (const warning of warnings) if (allWarnings || !warning.isMinor) printPlanFinding(terminal, warning);
+  if (!context.hasDirOption) noteOtherKit(context, plan, 'dir');
   currentSshPool()?.allowTunnels(plan, dir);
   return plan;
 }
 
 /** Reads the plan in DIR. @throws WizardError `plan-missing`, `plan-refused` */
-export async function readPlan(context: Context): Promise<Plan> {
-  const plan = await findPlan(context);
+export async function readPlan(context: Context, options?: ReadOptions): Promise<Plan> {
+  const plan = await findPlan(context, options);
   if (plan === undefined) throw await missing(context);
   return plan;
 }
@@ -47,12 +56,39 @@ export async function requirePlanFile(context: Context): Promise<void> {
   if ((await modeOf(join(context.dir, planFile))) === undefined) throw await missing(context);
 }
 
-async function missing({ dir }: Context): Promise<WizardError> {
-  const path = join(dir, planFile);
-  const around = dirname(dir);
-  // Most often the command was run inside DIR.
-  const hint = (await pathExists(join(around, planFile)))
-    ? `add --dir ${quoteShellIfNeeded(around)}, which has a plan`
-    : `${command('init')} creates one; --dir or QUORATE_DIR selects another folder; ${command('pull')} fetches that of a shared cluster`;
-  return new WizardError('plan-missing', `there is no plan at ${path}`, { hint });
+const ancestorsOf = (path: string): string[] =>
+  dirname(path) === path ? [] : [dirname(path), ...ancestorsOf(dirname(path))];
+
+const maxFoldersSearched = 200;
+
+async function foldersIn(path: string): Promise<string[]> {
+  const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
+  const folders = entries.filter((entry) => entry.isDirectory());
+  return folders.slice(0, maxFoldersSearched).map(({ name }) => join(path, name));
+}
+
+/** Names the plans in and above DIR. Without `--dir`, also those in and above the working directory. */
+export async function nearbyPlanHint({
+  dir,
+  hasDirOption,
+  environment,
+  terminal,
+}: Context): Promise<string | undefined> {
+  const above = ancestorsOf(dir);
+  const folders = [...(await foldersIn(dir)), ...above];
+  if (!hasDirOption && !environment.QUORATE_DIR)
+    folders.push(...(await foldersIn(dirname(dir))), ...above.map((folder) => join(folder, defaultDir)));
+  const options: string[] = [];
+  for (const folder of new Set(folders))
+    if (await pathExists(join(folder, planFile)).catch(() => false))
+      options.push(`--dir ${quoteShellIfNeeded(terminal.path(folder))}`);
+  if (options.length === 0) return undefined;
+  return `${hasDirOption ? 'use' : 'add'} ${options.slice(0, 3).join(' or ')}, which has a plan`;
+}
+
+async function missing(context: Context): Promise<WizardError> {
+  const hint =
+    (await nearbyPlanHint(context)) ??
+    `${command('init')} creates one; --dir or QUORATE_DIR selects another folder; ${command('pull')} fetches that of a shared cluster`;
+  return new WizardError('plan-missing', `there is no plan at ${join(context.dir, planFile)}`, { hint });
 }

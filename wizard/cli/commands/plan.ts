@@ -36,7 +36,7 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
 export async function planCommand(context: Context, given: Options<'plan'>): Promise<ExitCode> {
   if (given.live === true && given.offline === true)
     throw usageError('--live asks the running cluster', 'omit --offline');
-  const workspace = openWorkspace(context, await readPlan(context));
+  const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
   return (given.live === true ? compareWithCluster : compareWithFiles)(context.terminal, workspace, given);
 }
 

@@ -9,7 +9,7 @@ import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
 import type { ConnectionOptions, Context } from './command.js';
 import { findHostInstallation, hostConnectionOptions } from './on-host.js';
 import { resolveOptionalPath } from './options.js';
-import { findPlan, requirePlanFile } from './plan-file.js';
+import { findPlan, nearbyPlanHint, requirePlanFile } from './plan-file.js';
 
 // Connections to any etcd v3 endpoint, with or without a plan.
 
@@ -71,7 +71,9 @@ async function ownStore(context: Context): Promise<Pick<StoreHandle, 'client' | 
   const { dir } = context;
   const plan = await findPlan(context);
   if (plan !== undefined) return { client: await connectAsRoot(plan, dir), user: rootUserAndRole };
-  const hint = 'run it where quorate init was run, or specify a folder with --dir or a cluster with --endpoints';
+  const hint =
+    (await nearbyPlanHint(context)) ??
+    'run it where quorate init was run, or specify a folder with --dir or a cluster with --endpoints';
   throw new WizardError('plan-missing', `there is no plan in ${dir}`, { hint });
 }
 

@@ -46,7 +46,7 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
     return exitCodes.done;
   }
   if (started.length === 0) {
-    terminal.say(`they were started by another command: ${command('down')} stops them`);
+    terminal.say(`${command('down')} stops the members`);
     return exitCodes.done;
   }
   terminal.say(`Ctrl-C stops ${started.map(({ name }) => name).join(', ')}.`);

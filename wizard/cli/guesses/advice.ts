@@ -74,7 +74,9 @@ const usePlanFile =
       return [step("name the plan's folder instead", words, '--dir', dirname(file))];
     if (cluster.mode === 'none')
       return [step('for a new cluster', name === 'apply' ? 'init --answers' : 'init --dry-run --answers', file)];
-    return [step(`the plan is always ${own}${resolve(file) === own ? '' : '; make your changes there'}`, words)];
+    return [
+      step(`the plan is always ${own}${resolve(file) === resolve(own) ? '' : '; make your changes there'}`, words),
+    ];
   };
 
 /** etcdctl's `ROLE read KEY --prefix` is no synonym: it replaces the access to that range, and Quorate adds to it. */
@@ -85,8 +87,15 @@ const changePermission =
     const typed = [...others, situation.value('--access', '--permission', '--perm')];
     const access = accessTypes.find((type) => typed.includes(type)) ?? (verb === 'revoke' ? 'readwrite' : 'read');
     const prefix = others.find((word) => word !== access) ?? 'PREFIX';
+    const isNew = verb === 'grant' && situation.cluster.plan?.access.roles.every(({ name }) => name !== role);
     return [
-      step(`for ${access} access to all keys with this prefix`, `role ${verb}`, role, `--${access}`, prefix),
+      step(
+        `for ${access} access to all keys with this prefix`,
+        isNew ? 'role add' : `role ${verb}`,
+        role,
+        `--${access}`,
+        prefix,
+      ),
       editPlanStep(situation, "for a single key or a range, edit the role's permissions"),
     ];
   };
@@ -112,7 +121,8 @@ const addAddress: Advice = (situation) => {
   return [editPlanStep(situation, `for another name in a member's certificate, give it "addresses: [${name}]"`)];
 };
 
-const issueCertificate: Advice = ({ operands: [name], value }) => {
+const issueCertificate: Advice = ({ operands, value }) => {
+  const name = value('--cn', '--name', '--user') ?? operands[0];
   const more = value('--san');
   return [
     step('for a server', 'cert issue server', name ?? 'HOST', ...(more === undefined ? [] : [more])),
@@ -248,6 +258,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['token, ca token, onboard', run('for a link with which a user gets a certificate', 'invite NAME --role ROLE')],
 
   // Certificates and backups
+  ['cert issue --cn, cert issue --name, cert issue --user, cert issue --client, cert issue --server', issueCertificate],
   ['issue, cert add, cert generate, ca certificate', issueCertificate],
   ['sign, approve, cert sign, cert approve, ca sign, user sign', signRequest],
   ['csr, cert request, cert csr', run('to create a key and a certificate signing request', 'user request NAME')],

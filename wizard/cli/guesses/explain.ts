@@ -72,7 +72,7 @@ async function advise({ line, dir, interactive }: Attempt, keys: readonly string
     cluster: await readCluster(dir),
     dir,
     operands: argumentsOf(line).slice(name.split(' ').length),
-    apply: interactive ? 'apply' : 'apply --live',
+    apply: interactive ? 'apply' : 'apply --live --yes',
     value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],
   });
   return steps.map((each) => withConnection(each, line));

@@ -51,16 +51,20 @@ export const start = forOwnMembers((situation, plan) =>
     : [manually('start', situation, plan)],
 );
 
-export const stop = forOwnMembers((situation, plan) =>
-  situation.cluster.mode === 'local'
-    ? [step('local members are stopped together, and keep their data', 'down')]
-    : [manually('stop', situation, plan)],
-);
+export const stop = forOwnMembers((situation, plan) => {
+  const { cluster } = situation;
+  if (cluster.mode !== 'local') return [manually('stop', situation, plan)];
+  const named = namedMembers(situation, plan);
+  if (named.length === 0) return [step('to stop all members, which keep their data', 'down')];
+  return named.map((name) => {
+    const pid = cluster.pids.get(name);
+    return { text: pid === undefined ? `${name} is not running` : `to stop only ${name}: kill ${pid}` };
+  });
+});
 
 export const restart = forOwnMembers((situation, plan) => {
   const { mode } = situation.cluster;
-  if (mode === 'local')
-    return [step('stop all members; they keep their data', 'down'), step('then start them', 'up --detach')];
+  if (mode === 'local') return [...stop(situation), step('then start what has stopped', 'up --detach')];
   if (mode === 'deployed') return [step('for a rolling restart', 'deploy --restart', ...namedMembers(situation, plan))];
   return [manually('restart', situation, plan)];
 });

@@ -7,11 +7,16 @@ import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { planFile } from '../../workspace/layout.js';
+import { readMemberPid } from '../../workspace/pid-files.js';
 
 /** `deployed`: Quorate installed the members over SSH. `systemd`, `static-pod`: it has only written their files. */
 export type Cluster =
   | { readonly mode: 'none'; readonly plan?: undefined }
-  | { readonly mode: Plan['cluster']['run'] | 'deployed'; readonly plan: Plan };
+  | {
+      readonly mode: Plan['cluster']['run'] | 'deployed';
+      readonly plan: Plan /** Of local members that run, by name. */;
+      readonly pids: ReadonlyMap<string, number | undefined>;
+    };
 
 export interface Situation {
   readonly cluster: Cluster;
@@ -40,7 +45,14 @@ export async function readCluster(dir: string): Promise<Cluster> {
   const path = join(dir, planFile);
   try {
     const { plan } = parsePlanText(await readText(path), path);
-    return { plan, mode: (await runtimeFor(plan).driver.isDeployed(dir)) ? 'deployed' : plan.cluster.run };
+    const pids = await Promise.all(
+      plan.members.map(async ({ name }) => [name, await readMemberPid(dir, name)] as const),
+    );
+    return {
+      plan,
+      pids: new Map(pids),
+      mode: (await runtimeFor(plan).driver.isDeployed(dir)) ? 'deployed' : plan.cluster.run,
+    };
   } catch {
     return { mode: 'none' };
   }

@@ -42,6 +42,8 @@ interface ApproveOptions extends PlanEditOptions {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
   readonly csr: CertificateRequest;
   readonly roles: readonly string[];
+  /** When the roles end, in the plan's format. */
+  readonly until?: string | undefined;
 }
 
 interface Approved extends AddedUser {
@@ -61,10 +63,11 @@ export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
  * `request-refused` with all reasons, `file-exists`, or a file system error
  */
 export async function approveCsr(options: ApproveOptions): Promise<Approved> {
-  const { dir, csr, now } = options;
+  const { dir, csr, now, roles, until } = options;
   const userOf = (plan: Plan): User => ({
     name: nameOf(csr, plan),
-    roles: options.roles,
+    roles,
+    ...(until !== undefined && { until: Object.fromEntries(roles.map((role) => [role, until])) }),
     password: false,
     key: 'elsewhere',
   });

@@ -99,7 +99,7 @@ export function summarizeProblem({ problem, subjects }: Recovery, { members }: O
     case 'returned':
       return `hosts that were given up are back, and serve clients: ${names}`;
     case 'all-lost':
-      if (members.some(({ state }) => state === 'present')) return 'you chose to replace the data of all members';
+      if (members.some(({ state }) => state === 'present')) return chosenRestore;
       return members.some(({ state }) => state === 'unreachable')
         ? 'no member with usable data can be reached'
         : 'no member has usable data';
@@ -163,3 +163,6 @@ export const recoveryWarnings = (steps: readonly RecoveryStep[]): readonly strin
       ? `${hosts}, their members learn of their removal, and exit. Their peer certificates stay valid for that: revoke them once the hosts are wiped, or if they were stolen`
       : `${hosts}, they can serve old data to clients that still have their addresses: wipe them first`;
   });
+
+/** The summary of a restore that no failure has made necessary. */
+export const chosenRestore = 'this replaces the data of all members';

@@ -132,18 +132,14 @@ const findings: readonly (readonly [args: readonly string[], code: number, said:
   [['init', '--yes', '--dir', '/dev/null/x'], 1, /^error: .*\/dev\/null\/x.*\nhint: /],
   [['init', '--answers', '/nonexistent', '--dir', '/nonexistent'], 1, /^error: the answers can't be read: .*\nhint: /],
   [['applly'], 2, /^error: there is no command "applly"\nhint: did you mean quorate apply\?\n$/],
-  [['xyzzy'], 2, /^error: there is no command "xyzzy"\nhint: quorate --help lists the commands\n$/],
-  [['start'], 2, /^error: there is no command "start"\nhint: did you mean quorate up\?\n$/],
-  [['stop'], 2, /\nhint: did you mean quorate down\?\n$/],
-  [['put', 'a', 'b'], 2, /\nhint: did you mean quorate kv put\?\n$/],
-  [['member', 'rm', 'm1'], 2, /^error: there is no command "member rm"\nhint: did you mean quorate member remove\?\n$/],
+  [['xyzzy'], 2, /^error: there is no command "xyzzy"\nhint: the commands are init, .*\n$/],
   [['user', 'lst'], 2, /\nhint: did you mean quorate user list\?\n$/],
-  [['cert', 'xyzzy'], 2, /\nhint: quorate cert --help lists the commands\n$/],
-  [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\n\(Did you mean --json\?\)\nusage: .*\nhint: /],
+  [['cert', 'xyzzy'], 2, /\nhint: the commands of cert are issue, list, .*\n$/],
+  [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\nusage: .*\nhint: did you mean --json\?\n$/],
   [
-    ['plan', 'extra'],
+    ['defrag', 'extra'],
     2,
-    /^error: too many arguments for 'plan'.*\nusage: quorate plan \[options\]\nhint: quorate plan --help/,
+    /^error: too many arguments for 'defrag'.*\nusage: quorate defrag \[options\]\nhint: quorate defrag --help/,
   ],
   [['--dir'], 2, /^error: option '--dir <dir>' argument missing\nhint: /],
 ];
@@ -160,7 +156,7 @@ for (const [args, code, said] of findings) {
 test('help and version go to stdout, and every command has examples', async (t) => {
   t.deepEqual(await quorate(['--version']), { code: 0, stdout: `${version()}\n`, stderr: '' });
   t.is((await quorate(['serve', '--version'])).stdout, `etcd Version: 3.6.0\nQuorate Version: ${version()}\n`);
-  const help = await quorate(['--help']);
+  const help = await quorate(['help', '--all']);
   t.is(help.code, 0);
   for (const { name, kind } of commands) {
     t.true(help.stdout.includes(`\n  ${name.split(' ')[0]} `), name);

@@ -4,7 +4,10 @@ export const introduction = `# Commands
 
 <!-- Generated from wizard/cli/commands/catalogue.ts by \`npm run test:update\`. Do not edit. -->
 
-In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page.
+In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page, and \`quorate help --all\` lists them.
+
+Words of etcdctl, kubectl, terraform and step run if they mean exactly the same: \`put\`, \`endpoint health\`, \`user delete\`, \`describe user\`, \`certificate inspect\`, \`apply -auto-approve\`, \`-o json\`.
+The output and exit codes are Quorate's. Others, such as \`restart\`, \`destroy\` and \`get users\`, change nothing, exit with 2, and say what to run for your cluster. In scripts, use the names on this page.
 
 ## For all commands
 

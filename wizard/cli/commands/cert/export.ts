@@ -51,7 +51,7 @@ export async function exportCertificate(context: Context, given: Options<'cert e
       format,
       files: paths.map((path, at) => ({ path, secret: files[at]?.secret === true })),
     });
-  for (const path of paths) terminal.result(path);
+  for (const path of paths) terminal.result(terminal.path(path));
   const secret = files.some((file) => file.secret) ? '; it contains the private key, so keep it safe' : '';
   terminal.say(`exported ${what} as ${format}${secret}`);
 }

@@ -16,9 +16,10 @@ import { ensureCa } from '../../../certificates/ca.js';
 import { type AdHocIssueRequest, issueAdHocCertificate } from '../../../certificates/issue-one.js';
 import { parseIssueArguments } from '../../../certificates/single-request.js';
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { hasCluster } from '../../../plan/plan.js';
 import { openDirAuthority } from '../../../workspace/authority.js';
-import { issuedFolder } from '../../../workspace/layout.js';
+import { issuedFolder, planFile } from '../../../workspace/layout.js';
 import { withDirOwnership } from '../../../workspace/ownership.js';
 import { trustBundlePath } from '../../../workspace/rotation-stage.js';
 import { Passphrases } from '../../passphrases.js';
@@ -101,6 +102,10 @@ export async function certIssueCommand(
   const { serial, fingerprint, notBefore, notAfter } = certified;
   const names = parseCertificate(certified.certificatePem, certificatePath).names.map(({ value }) => value);
   const { commonName, fileName } = request;
+  if (['server', 'peer'].includes(profile) && hasCluster(plan) && plan.members.some(({ name }) => name === commonName))
+    terminal.warn(
+      `member ${commonName} does not use this certificate; for more names in its own, add them to its "addresses" in ${terminal.path(join(dir, planFile))}, then run: ${command('apply')}`,
+    );
   if (given.json === true)
     return terminal.json({
       profile,
@@ -114,12 +119,12 @@ export async function certIssueCommand(
       key: keyPath,
       ca,
     });
-  terminal.result(certificatePath);
-  if (keyPath !== undefined) terminal.result(keyPath);
+  terminal.result(terminal.path(certificatePath));
+  if (keyPath !== undefined) terminal.result(terminal.path(keyPath));
   terminal.done(
     `issued a ${profile} certificate for ${commonName || fileName}, serial ${serial}, valid until ${notAfter.toISOString()}`,
   );
   if (names.length > 0) terminal.say(`its names: ${names.join(', ')}`);
   if (resolveProfile(request.profile).extendedUsages.includes('serverAuth'))
-    terminal.say(`clients trust it with --cacert ${quoteShellIfNeeded(ca)}`);
+    terminal.say(`clients trust it with --cacert ${quoteShellIfNeeded(terminal.path(ca))}`);
 }

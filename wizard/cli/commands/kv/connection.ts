@@ -9,6 +9,7 @@ import { passwordVariable } from '../../given-secrets.js';
 import type { ConnectionOptions, Context } from '../command.js';
 import { exampleUser } from '../next-lines.js';
 import type { Options } from '../options.js';
+import { noteUnusedPlan } from '../other-kit.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, parseEndpointsOption } from '../store-connection.js';
 
@@ -47,6 +48,7 @@ async function connect(context: Context, given: KvOptions): Promise<Connection> 
   const isOfDir = as !== undefined || context.hasDirOption;
   const { settings, environment } = isOfDir ? { settings: given, ...context } : withVariables(context, given);
   if (parseEndpointsOption(settings).length === 0) return connectToPlan(context, await readPlan(context), as);
+  if (endpoints === undefined) await noteUnusedPlan(context);
   const { client } = await openStore({ ...context, environment }, settings);
   return { client };
 }

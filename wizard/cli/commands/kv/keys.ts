@@ -36,6 +36,7 @@ export async function kvGetCommand(context: Context, given: Options<'kv get'>, o
     ...(keysOnly === true ? [] : [value]),
   ]);
   printLines(terminal, lines);
+  if (kvs.length === 0 && terminal.isOnScreen) terminal.say('no key was found');
 }
 
 export async function kvPutCommand(

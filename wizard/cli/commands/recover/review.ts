@@ -3,6 +3,7 @@
 import type { PlannedRecovery } from '../../../operations/recovery/recover.js';
 import type { RestoreResult } from '../../../operations/restore.js';
 import {
+  chosenRestore,
   describeLoss,
   memberLines,
   newerDataWarnings,
@@ -14,7 +15,8 @@ import type { Terminal } from '../../terminal.js';
 
 export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): void {
   const { steps, observed } = recovery;
-  terminal.say(`problem: ${summarizeProblem(recovery, observed)}`);
+  const summary = summarizeProblem(recovery, observed);
+  terminal.say(summary === chosenRestore ? summary : `problem: ${summary}`);
   for (const line of [...memberLines(observed.members), ...recoveryLines(steps)]) terminal.say(line);
   terminal.say(`what may be lost: ${describeLoss(steps)}`);
   for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(steps)]) terminal.warn(warning);

@@ -12,11 +12,12 @@ import {
 } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
 import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
-import type { User } from '../../../plan/plan.js';
+import { formatNames } from '../../../operations/users/reconcile-report.js';
+import { rootUserAndRole, type User } from '../../../plan/plan.js';
 import { kitFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
-import { readPlan, requirePlanFile } from '../plan-file.js';
+import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
 import { approvePendingRequest } from '../portal/decisions.js';
 import { explainGrantExpiry, parseUntilOption } from '../until.js';
 import { confirmKeyFingerprint } from './agree.js';
@@ -27,7 +28,7 @@ function warnOfAuth({ terminal }: Context, { user, store }: AddedUser): void {
 
 export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<void> {
   const { terminal, dir } = context;
-  const roles = rolesOf(given);
+  const roles = await rolesOf(context, given);
   const names = [...new Set(given.names)];
   const until = parseUntilOption(given, context.now());
   const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
@@ -49,7 +50,7 @@ export async function userAddCommand(context: Context, given: Options<'user add'
     const users = added.map((each) => ({ ...addedJson(context, each), packed: packs.get(each.user.name) }));
     terminal.json(isAlone ? users[0] : { users });
   } else {
-    for (const file of packs.values()) terminal.result(file);
+    for (const file of packs.values()) terminal.result(terminal.path(file));
     for (const each of added) sayAdded(context, each);
   }
   for (const [name, passphrase] of passphrases)
@@ -71,10 +72,14 @@ function packsOf(names: readonly string[], { pack }: Options<'user add'>): Reado
 }
 
 /** The roles of a new user. @throws WizardError `usage` without any */
-function rolesOf({ role }: Options<'user add' | 'user approve'>): readonly string[] {
+async function rolesOf(context: Context, { role }: Options<'user add' | 'user approve'>): Promise<readonly string[]> {
   const roles = role ?? [];
   if (roles.length > 0) return roles;
-  throw usageError('the user needs a role', 'add --role ROLE, with a role of the plan');
+  const planned = (await findPlan(context))?.access.roles.map(({ name }) => name) ?? [];
+  throw usageError('the user needs a role', [
+    { text: `add --role ROLE, with one of ${formatNames([...planned, rootUserAndRole])}` },
+    { text: 'to create another', command: ['role', 'add', 'ROLE', '--read', 'PREFIX'] },
+  ]);
 }
 
 const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
@@ -92,7 +97,7 @@ function sayAdded({ terminal, dir }: Context, { user, plan, store, others }: Add
       ? `added ${user.name} as ${user.roles.join(', ')}, with this client kit:`
       : `created the client kit of ${user.name}:`,
   );
-  terminal.snippet([join(dir, kitFolder(user.name))]);
+  terminal.snippet([terminal.path(join(dir, kitFolder(user.name)))]);
   if (store.reached) store.done.forEach(terminal.detail);
   else terminal.say(notInStoreHint(user.name, plan, store.reason));
   for (const line of describeCertificatesOutsideKit(user.name, others)) terminal.say(line);
@@ -108,20 +113,18 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   // The user's kit may be a folder of the same name.
   if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file))))
     return approvePendingRequest(context, plan, given);
-  if (given.until !== undefined)
-    throw usageError('--until is for access requests', [
-      { text: 'after the approval', command: ['user', 'grant', 'NAME', 'ROLE', '--until', 'DATE'] },
-    ]);
-  const roles = rolesOf(given);
+  const until = parseUntilOption(given, context.now());
+  const roles = await rolesOf(context, given);
   const csr = await readCsrFile(file);
   for (const line of describeCsr(csr)) terminal.say(line);
   await confirmKeyFingerprint(context, given, csr, roles);
-  const approved = await approveRequest({ ...createPlanEditOptions(context), csr, roles });
+  const approved = await approveRequest({ ...createPlanEditOptions(context), csr, roles, until });
   warnOfAuth(context, approved);
+  if (until !== undefined) await explainGrantExpiry(context, approved.plan);
   const { user, fingerprint, spoken } = approved;
   if (given.json === true) return terminal.json({ ...addedJson(context, approved), fingerprint, spoken });
   sayAdded(context, approved);
   terminal.say(`issued a certificate for ${user.name}, with the key ${spoken}`);
-  const kit = join(dir, kitFolder(user.name));
+  const kit = terminal.path(join(dir, kitFolder(user.name)));
   terminal.say(`send the folder ${kit} to the user: it contains everything except their private key`);
 }

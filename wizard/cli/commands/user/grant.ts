@@ -29,7 +29,7 @@ async function change(context: Context, given: Options<'user grant'>, kind: Role
   }
   if (given.json === true) terminal.json({ name: user, roles: held, until });
   else terminal.say(`roles of ${user}: ${held.map(quoteIfNeeded).join(', ') || '(none)'}`);
-  return readPlan(context);
+  return readPlan(context, { allWarnings: held.length === 0 });
 }
 
 export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<void> {

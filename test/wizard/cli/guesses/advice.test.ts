@@ -1,0 +1,107 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { adviceTable } from '../../../../wizard/cli/guesses/advice.js';
+import { splitLine } from '../../../../wizard/cli/guesses/line.js';
+import { readCluster } from '../../../../wizard/cli/guesses/situation.js';
+import { translate } from '../../../../wizard/cli/guesses/translate.js';
+import { runModes } from '../../../../wizard/plan/values.js';
+import { addDeployedMembers } from '../../../../wizard/runtime/hosts/deployed.js';
+import { withLock } from '../../../../wizard/workspace/lock.js';
+import { temporaryFolder } from '../../apply/folder.js';
+import { runHere } from '../commands/quorate.js';
+import { parseOnly } from './parse.js';
+
+const modes = ['none', 'deployed', ...runModes] as const;
+type Mode = (typeof modes)[number];
+
+async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promise<string> {
+  const dir = temporaryFolder(t);
+  if (mode === 'none') return dir;
+  const member = mode === 'statefulset' ? 'name: demo-0, host: demo-0.demo.default.svc' : 'name: m1, host: 127.0.0.1';
+  const cluster = `name: demo, engine: ${engine}, run: ${mode === 'deployed' ? 'systemd' : mode}`;
+  writeFileSync(join(dir, 'quorate.yaml'), `version: 1\ncluster: { ${cluster} }\nmembers: [{ ${member} }]\n`);
+  if (mode === 'deployed') await withLock(dir, {}, () => addDeployedMembers(dir, ['m1']));
+  return dir;
+}
+
+const destructiveCommand = /remove|revoke|replace|restore|rotate-ca|kv del|compact|--prune|--data|recover$/;
+const destructiveWish =
+  /destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|ca rotate|rotate-ca/;
+
+for (const mode of modes)
+  test(`all advice is valid, and destructive only on request: ${mode}`, async (t) => {
+    for (const engine of mode === 'external' ? ['etcd'] : ['etcd', 'included']) {
+      const dir = await folderIn(t, mode, engine);
+      const cluster = await readCluster(dir);
+      t.is(cluster.mode, mode);
+      for (const [typed, advice] of adviceTable)
+        for (const operands of [[], ['m1'], ['r', 'read', '/p']]) {
+          const steps = advice({ cluster, dir, operands, apply: 'apply', value: () => undefined });
+          t.not(steps.length, 0, typed);
+          for (const words of steps.flatMap(({ command }) => (command === undefined ? [] : [command]))) {
+            const line = words.join(' ');
+            t.notThrows(() => parseOnly(words), `${typed}: ${line}`);
+            if (destructiveCommand.test(line)) t.regex(typed, destructiveWish, line);
+            if (/^(up|down)\b/.test(line)) t.is(mode, 'local', typed);
+            if (/^deploy\b/.test(line)) t.is(mode, 'deployed', typed);
+          }
+        }
+    }
+  });
+
+test('no advice is hidden by a command, an option or a synonym', (t) => {
+  for (const typed of adviceTable.keys()) {
+    if (typed.endsWith('…')) continue;
+    const args = [...typed.split(' '), 'x'];
+    const { words, rest } = translate(splitLine(args));
+    t.deepEqual([...words, ...rest], args);
+    if (typed !== 'user add --password') t.throws(() => parseOnly(args), undefined, typed);
+  }
+});
+
+const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
+  ['local', 'destroy', /^stop the members: quorate down --dir DIR\nthen delete DIR;/],
+  ['deployed', 'delete cluster demo', /: quorate deploy --remove --dir DIR$/],
+  ['deployed', 'destroy -target=m1', /: quorate member remove m1 --dir DIR$/],
+  ['external', 'destroy', /^Quorate does not run the members of demo/],
+  ['local', 'restart', /quorate down --dir DIR\n.*quorate up --detach --dir DIR$/],
+  ['deployed', 'restart member m1', /: quorate deploy --restart m1 --dir DIR$/],
+  ['systemd', 'restart', /^on each host, one at a time: sudo systemctl restart etcd$/],
+  ['statefulset', 'rollout restart', /kubectl .*rollout restart statefulset\/demo$/],
+  ['deployed', 'stop', /^on each host: sudo systemctl stop etcd$/],
+  ['static-pod', 'down m1', /^on the host of m1: move the member's manifest out/],
+  ['local', 'auth disable', /^Quorate keeps auth enabled(?!.*bootstrap)/s],
+  ['local', 'member update m1', /^change the member's host.* DIR\/quorate.yaml, then run: quorate apply --live/],
+  ['local', 'member add m2 --peer-urls=https://127.0.0.1:4380', /member add m2 '127.0.0.1:4379,4380' --dir DIR$/],
+  ['local', 'cert renew m1 --san lb.test', /"addresses: \[lb.test\]"/],
+  ['local', 'cert sign ann.csr', /quorate user approve ann.csr --role ROLE --dir DIR\n/],
+  ['none', 'role grant-permission r --prefix write /p', /quorate role grant r --write \/p --dir DIR\n/],
+  ['local', 'get users', /quorate user list --dir DIR\n.*quorate kv get users --dir DIR$/],
+  ['local', 'alarm list --endpoints=https://a:1', /quorate status --endpoints https:\/\/a:1 /],
+  ['local', 'env', /: \. DIR\/users\/root\/root.env$/],
+  ['none', 'generate systemd', /quorate init HOST… --files-only --dir DIR$/],
+  ['local', 'render', /--files-only --dir NEW_FOLDER$/],
+  ['none', 'apply -f p.yaml', /quorate init --answers p.yaml --dir DIR$/],
+  ['local', 'user add ann', /^add --role ROLE, with one of root;/],
+  ['none', 'deploy --remote', /^the options of deploy are --yes, /],
+  ['none', 'user remote ann', /^the commands of user are add, /],
+  ['none', 'uninvite ann', /^the commands are /],
+  ['none', 'constructor', /^the commands are /],
+];
+
+for (const [mode, typed, expected] of answers)
+  test(`quorate ${typed} gets a fitting hint: ${mode}`, async (t) => {
+    const dir = await folderIn(t, mode);
+    const { code, stdout, stderr } = await runHere([...typed.split(' '), '--dir', dir]);
+    t.deepEqual([code, stdout], [2, ''], stderr);
+    const hints = stderr.slice(stderr.indexOf('error:')).match(/(?<=^hint: ).*/gm) ?? [];
+    t.regex(hints.join('\n').replaceAll(dir, 'DIR'), expected);
+  });
+
+test('a value after --password does not become a user', async (t) => {
+  const dir = await folderIn(t, 'local', 'included');
+  const { code, stderr } = await runHere(['user', 'add', 'ann', '--role', 'root', '--password', 'hush', '--dir', dir]);
+  t.is(code, 2);
+  t.notRegex(stderr + readFileSync(join(dir, 'quorate.yaml'), 'utf8'), /hush/);
+});
