@@ -112,6 +112,25 @@ test('every export of the library has an example in docs/library.md', (t) => {
   );
 });
 
+interface LockedPackage {
+  readonly version: string;
+  readonly dev?: true;
+  readonly hasInstallScript?: true;
+  readonly optionalDependencies?: object;
+}
+
+const hasNativeCode = ({ hasInstallScript, optionalDependencies = {} }: LockedPackage): boolean =>
+  hasInstallScript ?? Object.keys(optionalDependencies).some((name) => name.includes('-linux-'));
+
+test('packages with native code have the exact versions of the lock file', (t) => {
+  const read = (file: string) => JSON.parse(readFileSync(join(top, file), 'utf8'));
+  const { dependencies, optionalDependencies } = read('package.json');
+  const declared = { ...dependencies, ...optionalDependencies };
+  const locked = Object.entries<LockedPackage>(read('package-lock.json').packages);
+  const native = locked.filter(([path, entry]) => path !== '' && !entry.dev && hasNativeCode(entry));
+  for (const [path, { version }] of native) t.is(declared[path.replace('node_modules/', '')], version, path);
+});
+
 test('the packed package is small, passes publint, and works as a typed library as documented', async (t) => {
   t.timeout(120_000);
   const folder = await installed(t);
