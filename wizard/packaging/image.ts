@@ -1,10 +1,14 @@
+import assert from 'node:assert';
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { WizardError } from '../errors/errors.js';
+import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
 import { imageName, version } from '../version.js';
 import { executableLinkPath, releaseInstallPath } from './archive.js';
 import { type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
+import { checkOwnNode, ownPlatform } from './own-platform.js';
+import { ownArchitecture, type PlatformOptions } from './platform.js';
 import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.js';
 
 /** The architecture names of container images, where they differ from `uname -m`. */
@@ -13,12 +17,27 @@ export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'a
 /** An unprivileged user, unless a manifest overrides it. */
 const user = '65532:65532';
 
-/** The C libraries of an image come from this machine. @throws WizardError `engine-missing` */
-export function sharedLibraryEntries({ libraries, architecture }: Platform): TarEntry[] {
-  if (libraries !== undefined) return libraries();
-  const what = `a container image can only be built on Linux for ${architecture}, by an official Node.js`;
-  const hint = `run quorate program FILE.image.tar there, then ${command('deploy --program FILE.image.tar')}; or set cluster.image`;
-  throw new WizardError('engine-missing', what, { hint });
+const imageObstacle = (architecture: string): Finding => ({
+  what: `a container image can only be built on Linux for ${architecture}, by an official Node.js`,
+  hint: `run quorate program FILE.image.tar there, then ${command('deploy --program FILE.image.tar')}; or set cluster.image`,
+});
+
+/** Why this machine can't build an image, which gets the running Node.js and its C libraries. */
+export function findImageObstacle(options: Pick<PlatformOptions, 'architecture' | 'node'> = {}): Finding | undefined {
+  const { architecture = ownArchitecture(), node } = options;
+  return node === undefined && checkOwnNode(architecture) === undefined ? undefined : imageObstacle(architecture);
+}
+
+/** Downloads nothing. @throws WizardError `engine-missing` */
+export function chooseImagePlatform(options: PlatformOptions): Platform {
+  const obstacle = findImageObstacle(options);
+  if (obstacle !== undefined) throw new WizardError('engine-missing', obstacle.what, { hint: obstacle.hint });
+  return ownPlatform();
+}
+
+export function sharedLibraryEntries({ libraries }: Platform): TarEntry[] {
+  assert(libraries, 'the platform of an image comes from chooseImagePlatform');
+  return libraries();
 }
 
 /** A container image has nothing but the release and its libraries: no shell, no package manager. */

@@ -8,7 +8,13 @@ import { imageName, version } from '../version.js';
 import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
 import { readVerified } from './downloads.js';
 import { readElfArchitecture } from './elf.js';
-import { buildContainerImage, imageArchitectures, packImage, sharedLibraryEntries } from './image.js';
+import {
+  buildContainerImage,
+  chooseImagePlatform,
+  imageArchitectures,
+  packImage,
+  sharedLibraryEntries,
+} from './image.js';
 import { choosePlatform } from './platform.js';
 import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
 import { packCompressedTar, parentFolderEntries, readArchive, readEntryContent, type TarEntry } from './tar.js';
@@ -86,7 +92,7 @@ async function readBuild(path: string): Promise<Build> {
 export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const name = imageName(version(), request.service);
   if (request.program !== undefined) return readImage(request.program, name);
-  const platform = await choosePlatform(request);
+  const platform = chooseImagePlatform(request);
   const id = `${name}@${await buildHash([...releaseFiles(platform), ...sharedLibraryEntries(platform)])}`;
   return {
     id,

@@ -4,7 +4,7 @@ import { usageError } from '../../errors/usage.js';
 import { buildReleaseArchive, switchReleaseCommand, writeReleaseFile } from '../../packaging/archive.js';
 import type { Platform } from '../../packaging/contents.js';
 import { buildDebianPackage } from '../../packaging/debian.js';
-import { buildContainerImage } from '../../packaging/image.js';
+import { buildContainerImage, chooseImagePlatform } from '../../packaging/image.js';
 import { choosePlatform, cpuNames } from '../../packaging/platform.js';
 import { formatMegabytes } from '../../text/shown.js';
 import type { Context } from './command.js';
@@ -52,8 +52,9 @@ export async function packReleaseCommand(
   { file, json, arch, node: wanted }: Options<'program'>,
 ): Promise<void> {
   const path = resolve(file);
-  const { make, install } = formOf(path);
-  const platform = await choosePlatform({
+  const { ending, make, install } = formOf(path);
+  const choose = ending === '.image.tar' ? chooseImagePlatform : choosePlatform;
+  const platform = await choose({
     architecture: typeof arch === 'string' ? parseArchitecture(arch) : undefined,
     node: wanted,
     signal,
