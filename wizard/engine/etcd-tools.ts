@@ -3,7 +3,9 @@
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { ensureFolder, pathExists, replaceFile } from '#pki';
+import { WizardError } from '../errors/errors.js';
 import type { DownloadOptions } from '../packaging/downloads.js';
+import type { TarEntry } from '../packaging/tar.js';
 import { findInPath } from '../system/find-in-path.js';
 
 /** Not in the cache, which may be deleted: the data of members depends on this version. */
@@ -11,14 +13,25 @@ const toolsFolder = (): string => join(process.env.XDG_DATA_HOME || join(homedir
 
 /** The program in PATH, or else the one that the wizard has installed. */
 export async function findEtcdTool(name: string): Promise<string | undefined> {
+  // Earlier releases installed the Linux binaries on every system.
+  if (process.platform !== 'linux') return findInPath(name);
   const installed = join(toolsFolder(), name);
   return (await findInPath(name)) ?? ((await pathExists(installed)) ? installed : undefined);
 }
 
-/** @param source a path, or a version to download @returns their folder @throws WizardError `engine-missing` */
-export async function installEtcdTools(source: string, options: DownloadOptions): Promise<string> {
+/** The binaries for this machine. @param source a path, or a version to download @throws WizardError `engine-missing` */
+export async function readLocalEtcd(source: string, options: DownloadOptions): Promise<readonly TarEntry[]> {
+  if (process.platform !== 'linux')
+    throw new WizardError('engine-missing', 'there is no etcd in PATH, and Quorate installs it only on Linux', {
+      hint: 'use the included store, or install etcd; on macOS: brew install etcd',
+    });
   const { readEtcd } = await import('../packaging/etcd.js');
-  const { binaries } = await readEtcd(source, { ...options, architecture: undefined });
+  return (await readEtcd(source, { ...options, architecture: undefined })).binaries;
+}
+
+/** @returns their folder @throws like `readLocalEtcd` */
+export async function installEtcdTools(source: string, options: DownloadOptions): Promise<string> {
+  const binaries = await readLocalEtcd(source, options);
   await ensureFolder(toolsFolder());
   for (const { path, content = '' } of binaries) await replaceFile(join(toolsFolder(), basename(path)), content, 0o755);
   return toolsFolder();
