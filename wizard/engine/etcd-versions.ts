@@ -6,7 +6,13 @@ import { command } from '../errors/hints.js';
 import type { VersionChange } from './engine.js';
 
 /** For new clusters. */
-export const defaultEtcdVersion = '3.5.33';
+export const defaultEtcdVersion = '3.6.17';
+
+/** What new plans for pods have as `cluster.image`. This is etcd's primary registry. */
+export const newEtcdImage = `gcr.io/etcd-development/etcd:v${defaultEtcdVersion}`;
+
+/** For clusters whose version is neither in the plan nor recorded. Changing it would upgrade them unasked. */
+export const unrecordedEtcdVersion = '3.5.33';
 
 export const installHint = 'add --etcd VERSION to download and install it, or --etcd FILE with an official archive';
 

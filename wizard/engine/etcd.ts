@@ -16,6 +16,7 @@ import {
   checkVersion,
   defaultEtcdVersion,
   installHint,
+  unrecordedEtcdVersion,
   upgradeWarnings,
   versionWarnings,
 } from './etcd-versions.js';
@@ -40,12 +41,12 @@ export const etcdEngine: Engine = {
 
   // Without this, etcd accepts any certificate of the CA as a peer. The included store checks the profile instead.
   settings: (_certificates, peerDomain) => ({ ETCD_PEER_CERT_ALLOWED_HOSTNAME: peerNameIn(peerDomain) }),
-  defaultImage: () => `registry.k8s.io/etcd:${defaultEtcdVersion}-0`,
+  defaultImage: () => `registry.k8s.io/etcd:${unrecordedEtcdVersion}-0`,
   async executable() {
     const file = await findEtcdTool('etcd');
     if (file !== undefined) return { file, args: [], searchPath: [dirname(file)] };
     throw new WizardError('engine-missing', 'the plan says engine: etcd, but there is no etcd in PATH', {
-      hint: 'install it (Debian: apt install etcd-server), or set engine: included in the plan',
+      hint: `install it (${process.platform === 'darwin' ? 'brew install etcd' : 'Debian: apt install etcd-server'}), or set engine: included in the plan`,
     });
   },
   localVersion: async () => (await installedEtcdVersion())?.join('.'),
@@ -54,7 +55,8 @@ export const etcdEngine: Engine = {
   async release(request) {
     if ((request.program ?? request.node) !== undefined)
       throw usageError('--program and --node are for engine: included', '--etcd FILE installs etcd');
-    const source = request.etcd ?? (request.peerVersions && (request.peerVersions[0] ?? defaultEtcdVersion));
+    const fallback = request.hasUnrecordedVersion ? unrecordedEtcdVersion : defaultEtcdVersion;
+    const source = request.etcd ?? (request.peerVersions && (request.peerVersions[0] ?? fallback));
     if (source === undefined) return undefined;
     return (await import('../packaging/etcd.js')).etcdRelease(source, request);
   },

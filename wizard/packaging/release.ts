@@ -32,6 +32,8 @@ export interface ReleaseRequest extends ReleaseOptions {
   readonly architecture: string | undefined;
   /** Set for a host without the engine and without data: the versions of the other members. */
   readonly peerVersions?: readonly string[] | undefined;
+  /** Whether members were deployed without a record of their version. */
+  readonly hasUnrecordedVersion?: boolean;
   /** The name of the folder in /opt, or of the image. */
   readonly service: string;
   readonly signal: AbortSignal;

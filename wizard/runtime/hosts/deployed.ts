@@ -118,6 +118,10 @@ export async function deployedReleases(dir: string): Promise<ReadonlyMap<string,
   );
 }
 
+/** Earlier releases did not record the version. */
+export const hasUnrecordedRelease = async (dir: string): Promise<boolean> =>
+  [...(await readRecords(dir)).values()].some((record) => typeof record === 'string');
+
 /** None if the cluster was installed by other means. */
 export async function pendingHostChanges(site: DeploymentContext): Promise<readonly PendingChange[]> {
   const { plan, dir } = site;

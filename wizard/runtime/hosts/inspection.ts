@@ -14,7 +14,7 @@ import type { HostState, RolloutRequest } from '../driver.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
 import { detectConflicts, throwConflicts } from './conflicts.js';
-import { deployedReleases } from './deployed.js';
+import { deployedReleases, hasUnrecordedRelease } from './deployed.js';
 import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
@@ -55,6 +55,7 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
       ...options,
       architecture,
       peerVersions: isEmpty ? versions : undefined,
+      hasUnrecordedVersion: await hasUnrecordedRelease(dir),
       signal,
       say,
       progress,
