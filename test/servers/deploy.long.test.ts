@@ -104,7 +104,10 @@ onServers.test(
       t.regex(stderr, /^hint: .*ssh-keygen -R .*; then run the same command again/m);
     for (const server of others) await server.run(replaceMachine);
     const recovery = await quorate('recover', '--yes', '--dir', folder);
-    t.regex(recovery.stderr, /^hint: .*ssh-keygen -R .*\. If the hosts have new addresses, or are permanently lost/m);
+    t.regex(
+      recovery.stderr,
+      /^hint: (.*ssh-keygen -R .*\n){2}.*ssh-keygen -R .*\. If the hosts have new addresses, or are permanently lost/m,
+    );
     t.regex(recovery.stdout + recovery.stderr, /can't be used, and may have the only copy of the latest writes/);
   },
 );

@@ -15,10 +15,9 @@ import {
   slowMs,
 } from './workstation.js';
 
-/** Answers ssh's question for the key's passphrase, once for each server. */
-export async function typePassphrases(shell: Shell, count: number): Promise<void> {
-  for (let at = 1; at <= count; at += 1)
-    await shell.reply(new RegExp(`(?:Enter passphrase for key \\S+\\s*){${at}}`), keyPassphrase);
+/** Answers ssh's question for the key's passphrase, which a command asks once. */
+export async function typePassphrase(shell: Shell): Promise<void> {
+  await shell.reply(/Enter passphrase for key \S+\s*/, keyPassphrase);
 }
 
 /** Answers ssh's questions at the first login to a host. */
@@ -44,7 +43,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await choose(shell, 'Where will', 'on servers with systemd');
   await choose(shell, 'Engine', engine);
   await shell.reply(/after ssh:/, `admin@${h1.address}, admin@fd78::12 db3`);
-  for (const host of [h1.address, 'fd78::12', h3.address]) await acceptHost(shell, host);
+  for (const host of [h1.address, 'fd78::12', h3.address]) await acceptHost(shell, host, host === h1.address);
   // An impatient Enter during the checks answers nothing.
   await shell.shows(/ok +db3/, slowMs);
   shell.press('Enter');
@@ -62,7 +61,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   t.regex(await shell.run(`(${connect.replace('\n', '; ')})`), /^OK$/m);
 
   await shell.start('quorate invite ann');
-  await typePassphrases(shell, 3);
+  await typePassphrase(shell);
   await choose(shell, 'Role of ann', 'app-writer');
   await shell.reply(/on\s+m1\?\s+\(Y\/n\)/, '');
   const invitation = await shell.ends();

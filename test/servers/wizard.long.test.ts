@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { choose } from '../wizard/cli/commands/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
-import { acceptHost, typePassphrases, wizardJourney } from './wizard-journey.js';
+import { acceptHost, typePassphrase, wizardJourney } from './wizard-journey.js';
 import { giveKey, installQuorate, keyPassphrase, openShell, serveOnNetwork, slowMs } from './workstation.js';
 
 const atTerminal = onServersWith('tmux', 'python3');
@@ -122,7 +122,7 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
 
   await shell.start('quorate');
   t.regex(await choose(shell, 'What do you want', 'install the cluster'), /not installed yet/);
-  await typePassphrases(shell, 1);
+  await typePassphrase(shell);
   await shell.reply(/as root\? \(Y\/n\)/, '');
   t.regex(
     await choose(shell, 'What do you want', 'quit', slowMs),
@@ -130,12 +130,12 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
   );
   await shell.ends();
   await shell.start('quorate kv put /app/hello world');
-  await typePassphrases(shell, 1);
+  await typePassphrase(shell);
   await shell.ends();
 
   await server.run(`echo 'DisableForwarding yes' >>/etc/ssh/sshd_config && systemctl reload ssh`);
   await shell.start('quorate status');
-  await typePassphrases(shell, 1);
+  await typePassphrase(shell);
   t.regex(await shell.ends(1), /m1 is running, but .* port 2379 .*sshd\s+refuses\s+port\s+forwarding/s);
 });
 

@@ -6,7 +6,8 @@ import type { Finding } from '../../errors/finding.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { collectText } from '../../runtime/ssh/channel.js';
-import { isRefusedLogin, sshArguments } from '../../runtime/ssh/ssh.js';
+import { isRefusedLogin } from '../../runtime/ssh/failures.js';
+import { sshArguments } from '../../runtime/ssh/ssh.js';
 import { localChannel, runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import type { Session } from '../../workspace/session.js';
 

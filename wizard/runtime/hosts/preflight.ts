@@ -44,7 +44,7 @@ export async function inspectRestoredData(plan: Plan, dir: string, { name }: Mem
 
 function blockedPort(from: Member, to: Member): MemberFinding {
   const [client, peer] = [to.clientPort, to.peerPort];
-  const hint = `open the firewall of ${to.name}: firewall-cmd --permanent --add-port={${client},${peer}}/tcp && firewall-cmd --reload, or ufw allow ${client},${peer}/tcp; also in a cloud's security group`;
+  const hint = `open the firewall of each blocked host: firewall-cmd --permanent --add-port={${client},${peer}}/tcp && firewall-cmd --reload, or ufw allow ${client},${peer}/tcp; also in a cloud's security group`;
   return {
     member: from.name,
     what: `it can't connect to port ${peer} of ${to.name} (${to.host}): a firewall blocks it, or there is no route`,
@@ -107,10 +107,10 @@ export async function checkNetwork(
 export function throwFindings(findings: readonly MemberFinding[]): void {
   if (findings.length === 0) return;
   const lines = findings.map(({ member, what }) => `  ${member}: ${what}`);
-  const hint = findings.find((each) => each.hint !== undefined)?.hint;
+  const hints = new Set(findings.flatMap(({ hint }) => hint ?? []));
   throw new WizardError('host-unfit', `members can't run on these hosts; nothing was changed:\n${lines.join('\n')}`, {
     failedChecks: findings,
-    hint,
+    hint: [...hints].join('\n') || undefined,
   });
 }
 

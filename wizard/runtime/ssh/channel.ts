@@ -14,7 +14,7 @@ export interface Channel {
   /** Precedes each command in the output of `--debug`. */
   readonly label: string;
   /** Starts a shell command, which can't prompt. */
-  spawn(command: string, signal: AbortSignal): ChildProcessWithoutNullStreams;
+  spawn(command: string, signal: AbortSignal, isSeparate?: boolean): ChildProcessWithoutNullStreams;
   /** Undefined if the command failed, and not the channel. `mayAsk` is set if `loginAtTerminal` could help. */
   explain(stderr: string, code: number | null): (Finding & { readonly mayAsk: boolean }) | undefined;
   /** Logs in with prompts for host keys, passphrases and passwords. Later commands reuse that login. */
@@ -26,6 +26,8 @@ export interface RunOptions {
   readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
   /** Consumes the output, which may then have any size and is not returned. */
   readonly output?: (chunks: AsyncIterable<Buffer>) => Promise<void>;
+  /** Logs in again, instead of using the shared connection. */
+  readonly isSeparate?: boolean;
   readonly timeoutMs?: number;
   readonly signal: AbortSignal;
 }
@@ -54,7 +56,7 @@ export async function runOnChannel(
 ): Promise<void> {
   const { input = [], output = collectText, signal, timeoutMs = defaultTimeoutMs } = options;
   const timeout = AbortSignal.timeout(timeoutMs);
-  const child = channel.spawn(command, AbortSignal.any([signal, timeout]));
+  const child = channel.spawn(command, AbortSignal.any([signal, timeout]), options.isSeparate);
   const [consumed, errors] = [output(child.stdout), collectText(child.stderr)];
   // It is awaited below, unless the command fails.
   consumed.catch(() => undefined);
@@ -70,8 +72,9 @@ export async function runOnChannel(
   if (code === 0 || (await errors) === '') await consumed;
   if (code === 0) return;
   const stderr = await errors;
-  const { what = escapeInvisible(stderr.trim()), ...details } = channel.explain(stderr, code) ?? {};
+  const { what = escapeInvisible(stderr.replaceAll('\r\n', '\n').trim()), ...details } =
+    channel.explain(stderr, code) ?? {};
   const message =
     what.startsWith(`${name} `) && name === channel.destination ? what : `${name}: ${what || `exited with ${code}`}`;
-  throw new WizardError('host-failed', message, { code, ...details });
+  throw new WizardError('host-failed', message, { code, destination: channel.destination, ...details });
 }

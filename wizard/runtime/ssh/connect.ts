@@ -32,13 +32,24 @@ export async function connectAll<Each extends Connectable>(
   return failures;
 }
 
-/** One error for several hosts, with the hint for the first. */
+/** Of the hints that differ only in the host to log in to, the first is enough. Each changed host key needs its own command. */
+function distinctHints(errors: readonly WizardError[]): readonly string[] {
+  const hints = new Map<string, string>();
+  for (const { hint, details } of errors) {
+    if (hint === undefined) continue;
+    const key = hint.includes('ssh-keygen') ? hint : hint.replaceAll(` ${details.destination}`, '');
+    if (!hints.has(key)) hints.set(key, hint);
+  }
+  return [...hints.values()];
+}
+
+/** One error for several hosts. */
 export function unusableHostsError(errors: readonly WizardError[]): WizardError {
   const [first] = errors;
   if (first !== undefined && errors.length === 1) return first;
   const lines = errors.map(({ message }) => `  ${message}`);
   const what = `${errors.length} hosts can't be used; nothing was changed:\n${lines.join('\n')}`;
-  return new WizardError('host-failed', what, { hint: first?.hint });
+  return new WizardError('host-failed', what, { hint: distinctHints(errors).join('\n') || undefined });
 }
 
 /** @throws WizardError `host-failed` naming all that can't be reached */

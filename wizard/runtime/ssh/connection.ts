@@ -4,6 +4,7 @@ import pRetry from 'p-retry';
 import { quoteShell, quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { type Channel, collectText, type RunOptions, runOnChannel } from './channel.js';
+import { explainMissingShell, isDroppedConnection, isProxyFailure, withOutput } from './failures.js';
 
 export interface ConnectionOptions {
   /** Prints a line for `--debug`. */
@@ -43,6 +44,10 @@ const sudoWith = (password: string): Sudo => ({ prefix: 'sudo -S -k -p "" ', pas
 
 /** Whether a prompt at the terminal could get past this error. */
 export const needsPrompt = (error: unknown): boolean => error instanceof WizardError && error.details.mayAsk === true;
+
+/** Whether the command has exited with an error. Failures of the channel have a hint, and timeouts have no exit code. */
+const isCommandFailure = (error: unknown): error is WizardError =>
+  error instanceof WizardError && typeof error.details.code === 'number' && error.hint === undefined;
 
 /** Each way to connect is tried once, so a host that is down costs a command one timeout. */
 export class HostConnection {
@@ -114,15 +119,39 @@ export class HostConnection {
 
   async #readUserId(signal: AbortSignal): Promise<string> {
     // BatchMode does not apply to a jump host or a ProxyCommand, which can prompt on /dev/tty.
-    const attempt = () => this.#whilePrompting(() => this.runUnprivileged('id -u', [], { signal }));
+    const attempt = () =>
+      this.#whilePrompting(() => this.#runId(signal).catch((error) => this.#rethrowWithProxyError(error, signal)));
     // A busy sshd, or one under a brute-force attack, drops some new connections (MaxStartups).
-    const id = await pRetry(attempt, {
+    return pRetry(attempt, {
       retries: 4,
       factor: 1,
       signal,
-      shouldRetry: ({ error }) => /Connection (closed|reset) by/.test(error.message),
+      shouldRetry: ({ error }) => isDroppedConnection(error.message),
     });
-    return id.trim();
+  }
+
+  /** For a shared connection, ssh discards the messages of a jump host or ProxyCommand. A separate login shows them. */
+  async #rethrowWithProxyError(error: Error, signal: AbortSignal): Promise<never> {
+    if (isProxyFailure(error.message)) await this.#run('true', { signal, isSeparate: true });
+    throw error;
+  }
+
+  /** The first command of a login. A server that does not run it often says why on stdout, and may even exit with 0. */
+  async #runId(signal: AbortSignal): Promise<string> {
+    let stdout = Promise.resolve('');
+    let stderr = '';
+    const output = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
+      stdout = collectText(chunks);
+      await stdout;
+    };
+    await this.#run(`sh -c 'echo ${marker}; id -u'`, { signal, output }, 'id -u').catch((error: unknown) => {
+      if (!isCommandFailure(error)) throw error;
+      stderr = error.message.replace(`${this.name}: `, '');
+    });
+    const id = new RegExp(`${marker}\\n(\\d+)\\n`).exec(await stdout)?.[1];
+    if (id !== undefined) return id;
+    const { what, hint } = explainMissingShell(`${await stdout}\n${stderr}`, this.destination);
+    throw new WizardError('host-failed', `${this.name}: ${what}`, { hint, destination: this.destination });
   }
 
   async #askForSudo(signal: AbortSignal, refusal: unknown): Promise<void> {
@@ -147,7 +176,7 @@ export class HostConnection {
   }
 
   #sudoError({ message }: WizardError, { password }: Sudo): WizardError {
-    const reason = message.replace(`${this.name}: `, '').split('\n').at(-1);
+    const what = withOutput("can't become root there", message.replace(`${this.name}: `, ''));
     const mayAsk = /password|authentication/i.test(message);
     const forPassword =
       password === undefined
@@ -156,7 +185,7 @@ export class HostConnection {
     const hint = mayAsk
       ? forPassword
       : `install sudo on ${this.destination} and allow the user to run it, or log in as root`;
-    return new WizardError('host-failed', `${this.name}: can't become root there: ${reason}`, { hint, mayAsk });
+    return new WizardError('host-failed', `${this.name}: ${what}`, { hint, mayAsk, destination: this.destination });
   }
 
   async #runScript(

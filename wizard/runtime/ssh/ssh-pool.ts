@@ -11,6 +11,7 @@ import { withTransport } from '../../store/transport.js';
 import { isDeployed } from '../hosts/deployed.js';
 import { PortForwards } from '../statefulset/port-forwards.js';
 import { type ConnectionOptions, HostConnection } from './connection.js';
+import { SshPrompts } from './prompts.js';
 import { SshChannel, type SshPlan, type SshTarget, sshArguments } from './ssh.js';
 import { localChannel, runsOnThisMachine } from './this-machine.js';
 import { Tunnels } from './tunnels.js';
@@ -27,6 +28,7 @@ export class SshPool {
   readonly #channels = new Map<string, SshChannel>();
   readonly #connections = new Map<string, HostConnection>();
   #folder: string | undefined;
+  #prompts: SshPrompts | undefined;
 
   constructor(options: PoolOptions) {
     this.options = options;
@@ -49,8 +51,9 @@ export class SshPool {
   #channelTo(destination: string, args: readonly string[]): SshChannel {
     const key = JSON.stringify([destination, args]);
     this.#folder ??= mkdtempSync(join(tmpdir(), 'quorate-'));
-    const channel =
-      this.#channels.get(key) ?? new SshChannel(destination, args, join(this.#folder, String(this.#channels.size)));
+    if (this.options.withTerminal !== undefined) this.#prompts ??= new SshPrompts(this.#folder, this.options.signal);
+    const controlPath = join(this.#folder, String(this.#channels.size));
+    const channel = this.#channels.get(key) ?? new SshChannel(destination, args, controlPath, this.#prompts);
     this.#channels.set(key, channel);
     return channel;
   }
@@ -69,6 +72,7 @@ export class SshPool {
   }
 
   async close(): Promise<void> {
+    this.#prompts?.close();
     await this.portForwards.close();
     await Promise.all([...this.#channels.values()].map((channel) => channel.close()));
     if (this.#folder !== undefined) await rm(this.#folder, { recursive: true, force: true });

@@ -6,11 +6,10 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { quoteShellIfNeeded } from '#templates';
-import type { Finding } from '../../errors/finding.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { escapeInvisible } from '../../text/shown.js';
 import type { Channel } from './channel.js';
+import { explainSshFailure, isRefusedLogin } from './failures.js';
+import type { SshPrompts } from './prompts.js';
 
 export type SshTarget = Pick<Member, 'name' | 'host' | 'ssh' | 'local' | 'listen'>;
 
@@ -20,6 +19,8 @@ export interface SshPlan {
 }
 
 const connectSeconds = 10;
+/** The time for connecting includes the prompts for a jump host. */
+const promptedConnectSeconds = 120;
 /** How long an idle connection stays open: longer than a member may take to become healthy. */
 const keptSeconds = 200;
 /** The same after a login with prompts, which would be repeated if the user paused for longer. */
@@ -48,7 +49,6 @@ export function sshArguments({ cluster: { ssh = {} } }: SshPlan, member: SshTarg
 
 const fixedOptions = [
   'ControlMaster=auto',
-  `ConnectTimeout=${connectSeconds}`,
   'ServerAliveInterval=5',
   'ServerAliveCountMax=4',
   'RemoteCommand=none',
@@ -56,10 +56,19 @@ const fixedOptions = [
   'StreamLocalBindUnlink=yes',
 ].flatMap(option);
 
-const batchOptions = ['BatchMode=yes', `ControlPersist=${keptSeconds}`].flatMap(option);
+const batchOptions = [
+  'BatchMode=yes',
+  `ConnectTimeout=${connectSeconds}`,
+  `ControlPersist=${keptSeconds}`,
+  // A lower level in the user's configuration would hide why a login fails.
+  'LogLevel=INFO',
+].flatMap(option);
 
-export const isRefusedLogin = (stderr: string): boolean =>
-  /Permission denied|Host key verification failed/.test(stderr);
+const promptedOptions = [
+  'BatchMode=no',
+  `ConnectTimeout=${promptedConnectSeconds}`,
+  `ControlPersist=${promptedKeptSeconds}`,
+].flatMap(option);
 
 /** All commands share one connection. */
 export class SshChannel implements Channel {
@@ -67,28 +76,35 @@ export class SshChannel implements Channel {
   readonly label: string;
   readonly #args: readonly string[];
   readonly #controlPath: string;
+  readonly #prompts: SshPrompts | undefined;
+  #spawnedAt = 0;
 
-  constructor(destination: string, args: readonly string[], controlPath: string) {
+  constructor(destination: string, args: readonly string[], controlPath: string, prompts?: SshPrompts) {
     this.destination = destination;
     this.label = `ssh ${destination}`;
     this.#args = [...args, ...fixedOptions, ...option(`ControlPath=${controlPath}`)];
     this.#controlPath = controlPath;
+    this.#prompts = prompts;
   }
 
-  spawn(command: string, signal: AbortSignal): ChildProcessWithoutNullStreams {
-    return spawn('ssh', this.#words(batchOptions, command), { signal });
+  spawn(command: string, signal: AbortSignal, isSeparate = false): ChildProcessWithoutNullStreams {
+    this.#spawnedAt = performance.now();
+    const options = isSeparate ? [...batchOptions, '-S', 'none'] : batchOptions;
+    return spawn('ssh', this.#words(options, command), { signal, env: this.#environment() });
   }
 
   explain(stderr: string, code: number | null): ReturnType<Channel['explain']> {
     // 255 is ssh's own failure; others are the command's.
     if (code !== 255) return undefined;
-    return { ...sshProblem(stderr, this.destination), mayAsk: isRefusedLogin(stderr) };
+    const hasWaitedForUser = this.#prompts?.hasWaitedSince(this.#spawnedAt) === true;
+    const timedOutAtPrompt = hasWaitedForUser && stderr.includes('timed out during banner exchange');
+    return { ...explainSshFailure(stderr, this.destination), mayAsk: isRefusedLogin(stderr) || timedOutAtPrompt };
   }
 
   async loginAtTerminal(signal: AbortSignal): Promise<void> {
-    const options = ['BatchMode=no', `ControlPersist=${promptedKeptSeconds}`].flatMap(option);
+    const env = this.#environment();
     // ssh prompts on /dev/tty. With our stdin it would consume what is typed for the next prompt.
-    await once(spawn('ssh', this.#words(options, 'true'), { stdio: ['ignore', 2, 2], signal }), 'exit');
+    await once(spawn('ssh', this.#words(promptedOptions, 'true'), { stdio: ['ignore', 2, 2], signal, env }), 'exit');
   }
 
   /** The host name or address that ssh connects to, according to its configuration. */
@@ -122,36 +138,11 @@ export class SshChannel implements Channel {
     return (await running).stdout;
   }
 
+  #environment(): NodeJS.ProcessEnv {
+    return { ...process.env, ...this.#prompts?.environment };
+  }
+
   #words(options: readonly string[], ...command: readonly string[]): string[] {
     return [...this.#args, ...options, '--', this.destination, ...command];
   }
-}
-
-/** Translates ssh's error messages into a finding with a hint. */
-function sshProblem(said: string, destination: string): Finding {
-  const typed = quoteShellIfNeeded(destination);
-  if (said.includes('IDENTIFICATION HAS CHANGED'))
-    return {
-      what: `the host key of ${destination} has changed`,
-      hint: `if the host was reinstalled: ssh-keygen -R ${typed}; otherwise the connection may be intercepted`,
-    };
-  if (said.includes('Host key verification failed'))
-    return {
-      what: `the host key of ${destination} is unknown`,
-      hint: `ssh ${typed} shows it, and remembers it if you accept it`,
-    };
-  if (said.includes('Permission denied'))
-    return {
-      what: `${destination} refuses the login`,
-      hint: `check the user name and key, so that ssh ${typed} works. Without a terminal, it must ask for nothing: use ssh-add, or ssh-copy-id ${typed}`,
-    };
-  const last =
-    said
-      .trim()
-      .split(/\r?\n/)
-      .findLast((line) => line.trim() !== '') ?? 'the connection was lost';
-  return {
-    what: escapeInvisible(last.replace(/^ssh: /, '')),
-    hint: `check that the host is up and that ssh ${typed} works`,
-  };
 }
