@@ -1,5 +1,6 @@
-import { Document, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
+import { Document, isCollection, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
 import { invisibleCharacters } from '#pki';
+import { exampleEdits } from './examples.js';
 import type { Member, Plan, User } from './plan.js';
 import { defaultPki, runModes } from './values.js';
 
@@ -9,6 +10,7 @@ const comments: readonly (readonly [path: readonly string[], comment: string])[]
   [['cluster', 'name'], 'also the initial cluster token'],
   [['cluster', 'engine'], 'included | etcd'],
   [['cluster', 'run'], runModes.join(' | ')],
+  [['cluster', 'filesOnly'], 'you copy the files to the hosts, as members/README.md describes'],
   [['upkeep', 'onHosts'], 'timers on the hosts back up, compact and defragment the store'],
   [['pki', 'keyType'], 'ecdsa-p256 | ecdsa-p384 | ed25519 | rsa-2048 | rsa-3072 | rsa-4096'],
   [
@@ -38,8 +40,7 @@ function comment(document: Document, path: readonly string[], text: string): voi
   else if (node !== undefined) node.commentBefore = ` ${text}`;
 }
 
-/** Prints the plan as YAML. Parsing the result returns the same plan. */
-export function printPlan(plan: Plan): string {
+function planDocument(plan: Plan): Document {
   const { version, cluster, members, pki, access, upkeep, admins, portal, controlPlane } = plan;
   const document = new Document({
     version,
@@ -59,7 +60,21 @@ export function printPlan(plan: Plan): string {
   ];
   for (const list of lists) for (const item of (document.getIn(list) as { items: unknown[] }).items) flow(item);
   for (const [path, text] of comments) comment(document, path, text);
-  return stringifyYaml(document);
+  return document;
+}
+
+/** Prints the plan as YAML. Parsing the result returns the same plan. */
+export const printPlan = (plan: Plan): string => stringifyYaml(planDocument(plan));
+
+/** Like `printPlan`, with common edits as comments. */
+export function printNewPlan(plan: Plan): string {
+  const document = planDocument(plan);
+  for (const { path, lines } of exampleEdits(plan)) {
+    const node = document.getIn(path, true);
+    // An empty list is printed as [], which no entry can follow.
+    if (isCollection(node) && node.items.length > 0) node.comment = lines.map((line) => ` ${line}`).join('\n');
+  }
+  return `# After an edit, run: quorate apply\n${stringifyYaml(document)}`;
 }
 
 /** Escapes invisible characters, because users read the text at a terminal before they confirm it. */

@@ -9,7 +9,7 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { applyWholePlan } from '../../../operations/apply/scoped/files.js';
 import type { Plan } from '../../../plan/plan.js';
-import { printPlan } from '../../../plan/print.js';
+import { printNewPlan, printPlan } from '../../../plan/print.js';
 import { planFile } from '../../../workspace/layout.js';
 import { withLock } from '../../../workspace/lock.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
@@ -55,7 +55,7 @@ export async function writeFolder(
     // Another command may have written or changed the plan since this one looked for it.
     const found = await findPlan(context);
     const fitted = await fitPlanToCa(dir, chosen);
-    if (found === undefined) await writeNewFile(join(dir, planFile), printPlan(fitted), publicMode);
+    if (found === undefined) await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
     else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
     await applyWholePlan(openWorkspace(context, found ?? fitted), {
       passwords,
