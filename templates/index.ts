@@ -3,6 +3,7 @@
 export { corednsSettings, patroniSettings, traefikSettings } from './applications.js';
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
+export { type HostProgram, type InstallSteps, installGuide } from './install-guide.js';
 export { dailyRenewalCommands, type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand } from './kit.js';
 export {
   type ExternalEtcd,

@@ -61,7 +61,9 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
       : []),
   ];
   const clusterFiles = (runtime.layout.clusterFiles?.() ?? []).flatMap((file): Artifact[] => [
-    { kind: 'folder', path: dirname(file.path), mode: privateFolderMode },
+    ...(folders.some(({ path }) => path === dirname(file.path))
+      ? []
+      : [{ kind: 'folder', path: dirname(file.path), mode: privateFolderMode } as const]),
     { kind: 'file', ...file },
   ]);
   const users = kitUsersOf(plan);

@@ -4,17 +4,21 @@ import { PkiError } from '#pki';
 import { isPortalRunning } from '../access/records/synchronize.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../doctor/finding.js';
 import { WizardError } from '../errors/errors.js';
+import { command, type Hint } from '../errors/hints.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
-import { portalUrl } from '../plan/plan.js';
+import { hasHostUpkeep, isFilesOnly, portalUrl } from '../plan/plan.js';
+import { commonLayout } from '../runtime/host-layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../workspace/session.js';
 import { portalPlacementAdvice } from './portal/placement.js';
 import { findRenewalGap, firstExpiryDay } from './upkeep/renewal.js';
 
 export interface ServiceStatus {
-  /** Absent unless `quorate deploy` manages the members. `problem` says why it is not scheduled. */
+  /** Absent unless members were installed on hosts. `problem` says why it is not scheduled. */
   readonly renewal?: {
     readonly scheduled: boolean;
+    /** Set if the user copies the files to the hosts, so that no timer can renew their certificates. */
+    readonly manual?: true;
     readonly problem?: string;
     readonly remedy?: string | undefined;
     readonly firstExpiry?: string | undefined;
@@ -27,27 +31,40 @@ export interface ServiceStatus {
 export const startPortalWords = ({ member }: PortalSettings): readonly string[] =>
   member === undefined ? ['portal', '--detach'] : ['deploy'];
 
+/** For a cluster that Quorate has not deployed: if it responds and was not adopted, its files were copied. */
+async function hasCopiedFiles(plan: Plan, dir: string, responds: Promise<boolean>): Promise<boolean> {
+  const { driver } = runtimeFor(plan);
+  const hasHosts = isFilesOnly(plan) || driver.control === 'ssh';
+  return hasHosts && (await driver.foreignMembers(dir)).length === 0 && responds;
+}
+
 async function observeRenewal(
   plan: Plan,
-  dir: string,
-  signal: AbortSignal,
-): Promise<NonNullable<ServiceStatus['renewal']>> {
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  responds: Promise<boolean>,
+): Promise<ServiceStatus['renewal']> {
+  if (!(await runtimeFor(plan).driver.isDeployed(dir))) {
+    if (!(await hasCopiedFiles(plan, dir, responds))) return undefined;
+    const problem = 'they are not renewed on the hosts automatically';
+    return { scheduled: false, manual: true, problem, firstExpiry: await firstExpiryDay(plan, dir) };
+  }
   const gap = await findRenewalGap(plan, { dir, signal });
   return gap === undefined
     ? { scheduled: true }
     : { scheduled: false, problem: gap.what, remedy: gap.hint, firstExpiry: await firstExpiryDay(plan, dir) };
 }
 
-/** Leaves out what damaged files keep it from observing; other checks report those. */
+/**
+ * Leaves out what damaged files keep it from observing; other checks report those.
+ * @param responds whether any member does
+ */
 export async function observeServices(
   plan: Plan,
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  responds: Promise<boolean>,
 ): Promise<ServiceStatus> {
   const [renewal, running] = await Promise.all([
-    runtimeFor(plan)
-      .driver.isDeployed(dir)
-      .then((deployed) => (deployed ? observeRenewal(plan, dir, signal) : undefined))
-      .catch(unlessUnreadable),
+    observeRenewal(plan, { dir, signal }, responds).catch(unlessUnreadable),
     plan.portal && isPortalRunning(plan, { dir, signal }).catch(unlessUnreadable),
   ]);
   const remedy = running === false ? await portalPlacementAdvice(plan) : undefined;
@@ -62,17 +79,36 @@ function unlessUnreadable(error: unknown): undefined {
   throw error;
 }
 
-export function serviceFindings(plan: Plan, { renewal, portal }: ServiceStatus): readonly DoctorFinding[] {
+function renewalSteps({ manual, remedy }: NonNullable<ServiceStatus['renewal']>): Hint {
+  if (manual) return `before that day, run ${command('cert renew --all')}, and copy the files to the hosts`;
+  return [{ command: ['upkeep', '--install'], ...(remedy !== undefined && { text: `${remedy}; then` }) }];
+}
+
+/** Only a saved backup shows that the user has scheduled them. */
+function missingBackupFinding(plan: Plan): DoctorFinding {
+  const unit = `${commonLayout(plan).prefix}-upkeep`;
+  const hint: Hint = hasHostUpkeep(plan)
+    ? `on each host: systemctl enable --now ${unit}.timer && systemctl start ${unit}`
+    : [{ command: ['upkeep', '--install'] }];
+  return doctorAdvisoryFinding('upkeep-absent', 'backups', 'upkeep has saved none yet', hint);
+}
+
+export function serviceFindings(
+  plan: Plan,
+  { renewal, portal }: ServiceStatus,
+  lastBackup: string | undefined,
+): readonly DoctorFinding[] {
   const findings: DoctorFinding[] = [];
   if (renewal?.scheduled === false) {
     const what = `${renewal.problem}; the first expires on ${renewal.firstExpiry ?? 'an unknown day'}`;
-    const install = { command: ['upkeep', '--install'] };
-    const step = renewal.remedy === undefined ? install : { ...install, text: `${renewal.remedy}; then` };
-    findings.push(doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, [step]));
+    findings.push(doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, renewalSteps(renewal)));
   }
+  if (renewal?.manual && lastBackup === undefined) findings.push(missingBackupFinding(plan));
   if (plan.portal !== undefined && portal?.running === false) {
     const what = `it does not respond at ${portalUrl(plan.portal)}`;
-    const remedy = portal.remedy ?? [{ command: startPortalWords(plan.portal) }];
+    const isCopied = isFilesOnly(plan) && plan.portal.member !== undefined;
+    const remedy =
+      portal.remedy ?? (isCopied ? runtimeFor(plan).texts.start : [{ command: startPortalWords(plan.portal) }]);
     findings.push(doctorAdvisoryFinding('portal-down', 'the portal', what, remedy));
   }
   return findings;

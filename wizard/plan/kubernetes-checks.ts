@@ -41,6 +41,7 @@ function statefulSetMembers({ run, clusterName, namespace, members, memberCount 
 const runModesOf = {
   kubernetes: ['statefulset'],
   kubeadm: ['external'],
+  filesOnly: ['systemd', 'static-pod'],
   image: ['static-pod', 'statefulset'],
   settings: ['local', 'systemd', 'static-pod', 'statefulset'],
 } as const;

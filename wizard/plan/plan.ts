@@ -41,6 +41,10 @@ export const kitUsersOf = (plan: Plan): readonly User[] =>
 /** The plan's settings for backups, with defaults. */
 export const backupSettings = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24, ...upkeep?.backups });
 
+/** Whether the user installs the members' files on their hosts. */
+export const isFilesOnly = ({ cluster }: Plan): boolean =>
+  cluster.filesOnly === true && (cluster.run === 'systemd' || cluster.run === 'static-pod');
+
 export const hasHostUpkeep = ({ upkeep }: Plan): boolean => upkeep?.onHosts === true;
 
 /** The age keys that backups are encrypted to before they leave their machine; none if they are not encrypted. */

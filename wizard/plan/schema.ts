@@ -129,6 +129,8 @@ export const clusterSchema = z.strictObject({
   name: stringWithRule(clusterNameRule),
   engine: z.enum(engineNames).default('included'),
   run: z.enum(runModes).default('local'),
+  /** The user copies the members' files to the hosts. No command but `deploy` logs in to them. */
+  filesOnly: z.boolean().exactOptional(),
   /** The container image of pods; by default the engine's. */
   image: stringWithRule(imageRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */

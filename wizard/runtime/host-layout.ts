@@ -1,4 +1,4 @@
-import type { HostScript, Variables } from '#templates';
+import type { HostScript, InstallSteps, Variables } from '#templates';
 import type { Finding } from '../errors/finding.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { type Member, type Plan, serviceName } from '../plan/plan.js';
@@ -53,6 +53,8 @@ export interface HostLayout extends CommonLayout {
   /** Commands to run manually on the host: after the files were copied, and when the member is down. */
   readonly startLines: readonly string[];
   readonly restartLine: string;
+  /** For users who copy the files themselves. */
+  installSteps(): InstallSteps;
   startedText(member: Member): string;
 }
 

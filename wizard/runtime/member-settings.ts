@@ -7,6 +7,7 @@ import { httpsUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import {
   clientUrl,
   effectiveSettings,
+  isFilesOnly,
   listenAddress,
   type Member,
   metricsPort,
@@ -30,6 +31,13 @@ function clientListeners(member: Member, hasOwnHost: boolean): string[] {
   const loopback =
     hasOwnHost && !isUnspecified(host) && !isLoopback(host) ? [host.includes(':') ? '::1' : '127.0.0.1'] : [];
   return [host, ...loopback].map((each) => httpsUrl(each, member.clientPort));
+}
+
+/** Without upkeep, which nothing schedules for copied files, the history of keys would fill the store. */
+function compactionDefaults(plan: Plan, member: Member): Variables {
+  const isConfigured = effectiveSettings(plan, member)['auto-compaction-mode'] === 'revision';
+  if (!isFilesOnly(plan) || plan.upkeep?.keepHistory === true || isConfigured) return {};
+  return { ETCD_AUTO_COMPACTION_RETENTION: '24h' };
 }
 
 /** A member's settings as ETCD_* variables, which both engines read. */
@@ -66,6 +74,7 @@ export function memberSettings(
     ETCD_PEER_CLIENT_CERT_AUTH: 'true',
     ETCD_PEER_CRL_FILE: join(revocations, crlFileName),
     ...engineFor(plan).settings(certificates, plan.pki.peerDomain),
+    ...compactionDefaults(plan, member),
     ...Object.fromEntries(own),
   };
 }

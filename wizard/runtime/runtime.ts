@@ -70,6 +70,8 @@ export interface RuntimeTexts {
    * @param unmanaged a member that Quorate did not install, whose files can also be copied by hand
    */
   deliver(dir: string, unmanaged?: Member): string | undefined;
+  /** What follows `deliver` if a member's settings have changed. Absent if that restarts it. */
+  readonly restartAfterCopy?: string;
   /** The suffix of the message `members reload them automatically`. */
   readonly whenUploaded: string;
   /** Warnings about where a Kubernetes control plane can reach the members from. */
@@ -96,6 +98,8 @@ export interface MemberLayout {
   readonly kubeadmPki?: string;
   /** The files for all members together, whose content follows from the plan. */
   clusterFiles?(): readonly RuntimeFile[];
+  /** The next member to add, if its address follows from the plan. Its name is absent if any will do. */
+  nextMember?(): { readonly name?: string; readonly address: string };
   /** Further names at which clients reach a member. */
   otherNames?(member: Member): readonly string[];
   /** The member's ETCD_* variables, which both engines read. */

@@ -1,5 +1,6 @@
-import type { Plan, RunMode } from '../plan/plan.js';
+import { isFilesOnly, type Plan, type RunMode } from '../plan/plan.js';
 import { externalRuntime } from './external/runtime.js';
+import { filesOnlyRuntime } from './files-only.js';
 import { localRuntime } from './local/runtime.js';
 import type { Runtime } from './runtime.js';
 import { statefulSetRuntime } from './statefulset/runtime.js';
@@ -14,7 +15,10 @@ const runtimes: Readonly<Record<RunMode, (plan: Plan) => Runtime>> = {
   external: externalRuntime,
 };
 
-export const runtimeFor = (plan: Plan): Runtime => runtimes[plan.cluster.run](plan);
+export function runtimeFor(plan: Plan): Runtime {
+  const runtime = runtimes[plan.cluster.run](plan);
+  return isFilesOnly(plan) ? filesOnlyRuntime(plan, runtime) : runtime;
+}
 
 /** Whether no member has a process. They then read new files when they start. */
 export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>

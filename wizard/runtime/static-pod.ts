@@ -7,6 +7,7 @@ import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/
 import { logFilesOf } from '../plan/settings-checks.js';
 import { memberTree } from '../workspace/layout.js';
 import { commonLayout, type HostLayout, imageVersion } from './host-layout.js';
+import { hostImage } from './host-programs.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings } from './member-settings.js';
 import type { Runtime } from './runtime.js';
@@ -77,6 +78,11 @@ export function staticPodRuntime(plan: Plan): Runtime {
             },
           ],
     startLines: [],
+    installSteps: () => ({
+      requirements: `Each host needs a kubelet that runs the manifests in \`${manifestFolder}\`. It restarts a member whose manifest changes.`,
+      programs: [hostImage(image, prefix)],
+      start: [],
+    }),
     restartLine: 'systemctl restart kubelet; journalctl -eu kubelet',
     startedText: ({ name }) => `the kubelet starts ${name}`,
   };

@@ -1,11 +1,12 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { privateMode, publicMode } from '#pki';
-import { certificateUnits, hostUpkeepUnits, memberUnit } from '#templates';
+import { certificateUnits, hostUpkeepUnits, type InstallSteps, memberUnit } from '#templates';
 import { engineFor, enginesByName } from '../engine/engines.js';
 import { effectiveSettings, hasHostUpkeep, type Member, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
 import { memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
 import { commonLayout, type HostLayout, unitFolder, unprivilegedPortMin } from './host-layout.js';
+import { hostPrograms } from './host-programs.js';
 import { hostUpkeepSettings } from './host-upkeep.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings, settingsFile } from './member-settings.js';
@@ -82,6 +83,19 @@ export function systemdRuntime(plan: Plan): Runtime {
     }));
   }
 
+  const enabledUnits = [service, ...(hasHostUpkeep(plan) ? [`${prefix}-upkeep.timer`] : [])];
+  const startLines = ['systemctl daemon-reload', `systemctl enable --now ${enabledUnits.join(' ')}`];
+
+  const installSteps = (): InstallSteps => ({
+    requirements: `Each host needs Linux with systemd ${minSystemdVersion} or later. The units create the system user \`${service}\` and its data folder.`,
+    programs: [
+      hostPrograms[engine.name](resolve('/usr/local/bin', executable(engine.command[0]))),
+      ...(hasOwnRelease ? [hostPrograms.included(quorate)] : []),
+    ],
+    start: startLines,
+    restart: `systemctl daemon-reload && systemctl restart ${service}`,
+  });
+
   const layout: HostLayout = {
     ...common,
     script: 'systemd',
@@ -103,7 +117,8 @@ export function systemdRuntime(plan: Plan): Runtime {
         return [{ what: 'it has no systemd', hint: 'use a host with systemd, or run: static-pod' }];
       return systemd < minSystemdVersion ? [{ what: `its systemd ${systemd} is older than ${minSystemdVersion}` }] : [];
     },
-    startLines: ['systemctl daemon-reload', `systemctl enable --now ${service}`],
+    startLines,
+    installSteps,
     restartLine: `systemctl restart ${service}; journalctl -eu ${service}`,
     startedText: () => `${service} runs: journalctl --unit=${service} shows its log`,
   };

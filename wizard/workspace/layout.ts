@@ -48,6 +48,8 @@ export const replacingDataMarker = join(restoredFolder, '.replacing');
 const memberEtc = 'etc/quorate';
 
 export const membersFolder = 'members';
+/** With `cluster.filesOnly`: how to install the members' trees. */
+export const installGuideFile = join(membersFolder, 'README.md');
 export const kitsFolder = 'users';
 export const memberTree = (member: string): string => join(membersFolder, member);
 export const memberFolder = (member: string): string => join(memberTree(member), memberEtc);

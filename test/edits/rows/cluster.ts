@@ -63,6 +63,7 @@ const oneMember: Round = {
       outcome: 'in effect',
       says: /instance: has no effect/,
     },
+    { edits: [set('cluster.filesOnly', true)], only: 'local', outcome: 'in effect', says: /filesOnly: has no effect/ },
     { edits: [set('cluster.image', 'registry.example/store:2')], outcome: 'in effect', says: /image: has no effect/ },
     { edits: [set('cluster.kubernetes.context', 'other')], outcome: 'in effect', says: /kubernetes: has no effect/ },
     {

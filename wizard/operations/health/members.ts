@@ -9,6 +9,7 @@ import {
   doctorWarningFinding,
 } from '../../doctor/finding.js';
 import type { Hint, NextStep } from '../../errors/hints.js';
+import { isFilesOnly } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { alarmTexts } from '../../store/maintenance.js';
 import { unplannedMembersHint } from '../members/unplanned.js';
@@ -47,7 +48,7 @@ export const areStopped = (members: readonly MemberReport[]): boolean =>
 function runningProblems({ plan, cluster, isDeployed }: Health): DoctorFinding[] {
   const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
   const awaitsDeployment = !isDeployed && ['systemd', 'static-pod'].includes(plan.cluster.run);
-  const deploy = [{ command: ['deploy'] }];
+  const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
   if (awaitsDeployment && members.every(({ state }) => state === 'unreachable'))
     return [doctorAdvisoryFinding('not-deployed', 'the cluster', 'not installed yet, or not running', deploy)];
   if (members.length > 0 && areStopped(members))
@@ -57,7 +58,7 @@ function runningProblems({ plan, cluster, isDeployed }: Health): DoctorFinding[]
   const hasStopped = joined.some(({ ended }) => ended !== undefined);
   const repair = hasStopped ? [...start, { text: 'if that is not enough', command: ['recover'] }] : recover;
   const found = availabilityProblems(joined, repair);
-  if (!awaitsDeployment) return found;
+  if (!awaitsDeployment || isFilesOnly(plan)) return found;
   return [
     ...found,
     doctorInfoFinding('not-deployed', 'the cluster', 'Quorate does not manage its members yet', deploy),

@@ -42,11 +42,16 @@ export async function observeHealth(given: Workspace, depth: HealthDepth): Promi
   const files = await observeFiles(workspace).catch(asUnreadable);
   const existing = await withoutUnappliedMembers(workspace);
   const pendingInventory = observeInventory(existing);
+  const pendingCluster = observeMembers(workspace, pendingInventory).catch(asUnreadable);
+  const responds = pendingCluster.then(
+    (cluster) => ifReadable(cluster)?.report.members.some(isServing) === true,
+    () => false,
+  );
   const [inventory, cluster, edits, services, outdated, examination] = await Promise.all([
     pendingInventory,
-    observeMembers(workspace, pendingInventory).catch(asUnreadable),
+    pendingCluster,
     'error' in files ? files : listChanges(workspace, { depth: 'quick' }, files.steps).catch(asUnreadable),
-    observeServices(plan, workspace),
+    observeServices(plan, workspace, responds),
     findNewerCopy(workspace),
     depth === 'full' ? examine(existing) : undefined,
   ]);

@@ -33,7 +33,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...accessProblems(health),
     ...rotationFindings(rotation.stage, rotation.replacesKeys),
     ...upkeepProblems(health, now),
-    ...serviceFindings(plan, health.services),
+    ...serviceFindings(plan, health.services, health.lastBackup),
   ];
   const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir);
   const causes = withClockProblem(all, health, now);

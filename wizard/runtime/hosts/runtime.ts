@@ -6,7 +6,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
-import type { Plan } from '../../plan/plan.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { crlFileName, membersFolder, memberTree } from '../../workspace/layout.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
@@ -37,7 +37,7 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   reachability: [],
   firstStart(dir, deployOptions) {
     const hasUnits = layout.script === 'systemd';
-    const intro = `each host's certificates and ${hasUnits ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nnext, to install them:`;
+    const intro = `each host's certificates and ${hasUnits ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nto copy them yourself, set cluster.filesOnly: true in the plan, and run ${command('apply')}\nnext, to install them:`;
     const forKubernetes = hasUnits ? [] : [`${command('kubeadm')} >kubeadm.yaml    # if it is for Kubernetes`];
     return {
       intro,
@@ -76,7 +76,7 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
       `Update the hosts of ${members.join(', ')}${plan.members.every(runsOnThisMachine) ? '' : ' over SSH'} now?`,
     ),
   async describeCrlCopies(dir, members) {
-    if (await isDeployed(dir)) return [];
+    if (!isFilesOnly(plan) && (await isDeployed(dir))) return [];
     const copies = members.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
     return ['copy the new list to the hosts of the members:', ...copies];
   },

@@ -6,7 +6,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
-import type { Member, Plan } from '../../plan/plan.js';
+import { localPorts, type Member, type Plan } from '../../plan/plan.js';
 import { isAdopted } from '../../workspace/adoption.js';
 import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../workspace/layout.js';
 import { readMemberPid, requireLocalPid } from '../../workspace/pid-files.js';
@@ -50,6 +50,7 @@ function layoutOf(plan: Plan): MemberLayout {
   return {
     servesKubernetes: false,
     sharesAddresses: true,
+    nextMember: () => ({ address: `127.0.0.1:${localPorts(plan.members.length).clientPort}` }),
     machines: ['localhost'],
     hasMemberFiles: true,
     settings: (member, dir) => localSettings(plan, member, dir),

@@ -6,7 +6,7 @@ import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Plan } from '../../plan/plan.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { withTransport } from '../../store/transport.js';
 import { isDeployed } from '../hosts/deployed.js';
 import { PortForwards } from '../statefulset/port-forwards.js';
@@ -67,7 +67,7 @@ export class SshPool {
   /** Lets requests to these members go through kubectl, or SSH if that is known to be in use, when no other way is open. */
   allowTunnels(plan: Plan, dir: string): void {
     if (this.portForwards.add(plan)) return;
-    const usesSsh = async (): Promise<boolean> => this.#channels.size > 0 || isDeployed(dir);
+    const usesSsh = async (): Promise<boolean> => this.#channels.size > 0 || (!isFilesOnly(plan) && isDeployed(dir));
     for (const member of plan.members) this.tunnels.add(member, () => this.connectionTo(plan, member, dir), usesSsh);
   }
 

@@ -5,7 +5,7 @@ import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } fro
 import { quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import { command } from '../../errors/hints.js';
-import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
+import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
@@ -143,6 +143,10 @@ export function statefulSetRuntime(plan: Plan): Runtime {
           content: manifestsOf(plan),
         },
       ],
+      nextMember() {
+        const { name, host } = podMember(plan.cluster.name, namespaceOf(plan), plan.members.length);
+        return { name, address: host };
+      },
       otherNames: ({ host }) => [
         `${host}.cluster.local`,
         plan.cluster.name,

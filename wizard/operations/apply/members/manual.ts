@@ -9,7 +9,7 @@ import { command } from '../../../errors/hints.js';
 import { mapConcurrent } from '../../../execution/concurrent.js';
 import { urlHost } from '../../../plan/address.js';
 import type { Member } from '../../../plan/plan.js';
-import { clientUrl } from '../../../plan/plan.js';
+import { clientUrl, isFilesOnly } from '../../../plan/plan.js';
 import { tlsHandshake } from '../../../store/handshake.js';
 import { rootTls } from '../../../store/versions.js';
 import { manifestFolder, memberFiles, memberFolder } from '../../../workspace/layout.js';
@@ -63,7 +63,7 @@ async function findTask(
   member: Member,
   { live, added, steps }: MemberObservation,
 ): Promise<Change[]> {
-  const { dir, runtime } = workspace;
+  const { plan, dir, runtime } = workspace;
   const { name } = member;
   const task = (effect: string, hint: string): Change[] => [manualChange('member', `member ${name}`, effect, hint)];
   if (added.includes(member))
@@ -73,10 +73,13 @@ async function findTask(
     );
   const deliver = runtime.texts.deliver(dir, member) ?? runtime.texts.start;
   const present = live.serving.find((each) => each.member.name === name)?.member;
-  if (present === undefined) return task('does not respond', deliver);
+  if (present === undefined) return task('does not respond', isFilesOnly(plan) ? runtime.texts.start : deliver);
   if (!runtime.layout.hasMemberFiles) return [];
-  if (changesSettings(steps, name) || (await awaitsRestart(workspace, present)))
-    return task('needs its new files, and a restart', deliver);
+  if (changesSettings(steps, name) || (await awaitsRestart(workspace, present))) {
+    const { restartAfterCopy } = runtime.texts;
+    const restart = restartAfterCopy === undefined ? '' : `; then there, one host at a time: ${restartAfterCopy}`;
+    return task('needs its new files, and a restart', deliver + restart);
+  }
   const isOutdated = stepsOfMember(steps, name).length > 0 || (await servesOtherCertificate(workspace, present));
   return isOutdated ? task('needs its new files', deliver) : [];
 }
