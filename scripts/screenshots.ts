@@ -56,6 +56,7 @@ async function captureWizard(browser: Browser): Promise<void> {
   await choose(shell, 'Engine', 'included');
   await shell.reply(/after ssh:/, addresses.join(' '));
   await choose(shell, 'What will use it', 'my own', slowMs);
+  await shell.reply(/Cluster name \(main\)/, '');
   await choose(shell, 'Install it now', 'Install');
   await shell.ends();
   // Without the shell's own lines, and the warning that depends on the Node.js of this machine.

@@ -46,7 +46,7 @@ export async function copyOf(t: ExecutionContext, network: Network, { dir }: Adm
 }
 
 /** Runs etcdctl against the first server with a copy of the user's kit. Resolves to its output, or to `refused`. */
-export async function clientOf(t: ExecutionContext, network: Network, { dir }: Admin, user: string) {
+export async function clientOf(t: ExecutionContext, network: Network, { dir }: Pick<Admin, 'dir'>, user: string) {
   const kit = await temporaryFolder(t);
   await execute('cp', ['-a', `${dir}/users/${user}/.`, kit]);
   const flags = [

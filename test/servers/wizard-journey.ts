@@ -48,10 +48,11 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await shell.shows(/ok +db3/, slowMs);
   shell.press('Enter');
   await choose(shell, 'What will use it', 'my own applications', slowMs);
+  await shell.reply(/Cluster name \(main\)/, '');
   await choose(shell, 'How long', 'five years');
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
-  t.regex(screen, /demo is running as \S+, with mutual TLS and access control/);
+  t.regex(screen, /main is running as \S+, with mutual TLS and access control/);
   t.notRegex(screen, /renewal is automatic/);
   const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
   const [, day = ''] = /=(\S+)/.exec(end) ?? [];

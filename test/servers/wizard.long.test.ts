@@ -31,6 +31,7 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await shell.reply(/Password for sudo on this machine[^✔]*/, 'wrong');
   await shell.reply(/rejected that password\s+\? Password[^✔]*/, 'secret');
   await choose(shell, 'What will use it', 'Patroni', slowMs);
+  await shell.reply(/Cluster name \(patroni\)/, 'demo');
   t.regex(await choose(shell, 'How long', 'five years'), /can't type the sudo\s+password/);
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
@@ -74,7 +75,9 @@ atTerminal.test(
       await shell.shows(failure, slowMs);
       await choose(shell, 'How do you want', label);
     };
-    await shell.start('QUORATE_ETCD_MIRROR=http://10.78.0.1 quorate init h9 --engine etcd --for kubernetes');
+    await shell.start(
+      'QUORATE_ETCD_MIRROR=http://10.78.0.1 quorate init h9 --engine etcd --for kubernetes --name demo',
+    );
     await after(/error: h9: Could not resolve/, 'Change the servers');
     await shell.reply(/after ssh: h9/, 'ubuntu@h1');
     await acceptHost(shell, 'h1', false);
@@ -116,8 +119,9 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
   await shell.start('quorate init admin@10.78.0.1 --engine included --for app');
   await acceptHost(shell, '10.78.0.1');
   t.regex(await choose(shell, 'Which addresses', 'the private ones'), /private address 10\.78\.0\.11/);
+  await shell.reply(/Cluster name \(main\)/, 'demo');
   await choose(shell, 'How long', 'five years', slowMs);
-  await choose(shell, 'Install it now', 'Only write the files');
+  await choose(shell, 'Install it now', 'Install later');
   await shell.ends();
 
   await shell.start('quorate');

@@ -5,7 +5,7 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import { applicationAccess, applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
-import type { NewMember, Plan } from '../../plan/plan.js';
+import { defaultPlan, type NewMember, type Plan } from '../../plan/plan.js';
 import { addressFields } from '../../plan/server-addresses.js';
 import { parseServerList, type ServerList } from '../../plan/server-list.js';
 import { accessTypes, defaultPki, planVersion } from '../../plan/values.js';
@@ -42,10 +42,20 @@ export const memberIds = (answers: Answers): readonly string[] =>
 /** The id of the answer that the servers are not checked, and get no installation. */
 export const uncheckedId = (answers: Answers): string => `unchecked ${serversText(answers)}`;
 
+/** Whether the user copies the files: chosen in the first question, or after a failed check. */
+export const choseFilesOnly = (answers: Answers): boolean =>
+  answers.run === 'files' || answers[uncheckedId(answers)] === 'files';
+
+/** The value of `cluster.run`. */
+export function chosenRunMode(answers: Answers): string {
+  if (answers.run === 'service') return 'systemd';
+  return textAnswer(answers, answers.run === 'files' ? 'format' : 'run');
+}
+
+export const expandHome = (path: string): string => path.replace(/^~(?=\/)/, homedir());
+
 export function releaseFromAnswers(answers: Answers): ReleaseOptions {
-  const [etcd, node] = ['etcd', 'node'].map((id) =>
-    textAnswer(answers, id, automaticRelease).replace(/^~(?=\/)/, homedir()),
-  );
+  const [etcd, node] = ['etcd', 'node'].map((id) => expandHome(textAnswer(answers, id, automaticRelease)));
   return { ...(etcd !== automaticRelease && { etcd }), ...(node !== automaticRelease && { node }) };
 }
 
@@ -124,9 +134,10 @@ function sshFields(answers: Answers): Pick<Plan['cluster'], 'ssh'> {
  * @throws WizardError `plan-refused`, `answer-refused`
  */
 export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] = []): ParsedPlan {
-  const name = textAnswer(answers, 'cluster');
+  const name = textAnswer(answers, 'cluster', defaultPlan.cluster.name);
   const namespace = textAnswer(answers, 'namespace', defaultKubernetes.namespace);
-  const run = answers.run === 'service' ? 'systemd' : answers.run;
+  const run = chosenRunMode(answers);
+  const filesOnly = choseFilesOnly(answers);
   const pods = indexesUpTo(Math.max(1, memberIds(answers).length)).map((index) =>
     podMember(name, namespace, index - 1),
   );
@@ -134,12 +145,15 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
   const image = answers.engine === 'included' && answers.image !== undefined ? { image: answers.image } : {};
   // Without an instance, the member's release would replace this machine's own quorate command in /usr/local/bin.
   const needsInstance = run === 'systemd' && answers.engine === 'included' && members.some(({ local }) => local);
+  // Upkeep on the hosts needs Quorate there, which users who install etcd themselves would have to add.
+  const onHosts = run === 'systemd' && (!filesOnly || answers.engine === 'included');
   const plan = {
     version: planVersion,
     cluster: {
       name,
       engine: answers.engine,
       run,
+      ...(filesOnly && { filesOnly }),
       ...(needsInstance && { instance: 'store' }),
       ...sshFields(answers),
       ...(run === 'statefulset' && { ...image, kubernetes: { ...defaultKubernetes, namespace } }),
@@ -148,7 +162,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
     members: members.length > 0 ? members : [{ name: 'm1', host: 'm1' }],
     pki: { ...defaultPki, certDays: Number(answers.certDays ?? defaultPki.certDays) },
     access: accessOf(answers),
-    ...(run === 'systemd' && { upkeep: { onHosts: true } }),
+    ...(onHosts && { upkeep: { onHosts } }),
   };
   return parsePlan(plan, 'the answers');
 }

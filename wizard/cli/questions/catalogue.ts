@@ -1,11 +1,13 @@
 import type { Finding } from '../../errors/finding.js';
+import { applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { defaultPlan } from '../../plan/plan.js';
 import { findFreePorts, probeMemberPorts } from '../../runtime/ports.js';
 import { quoteValue } from '../../text/shown.js';
 import { imageName, version } from '../../version.js';
 import { memberIds, planQuestion } from './answers.js';
-import { preflightQuestions } from './check-questions.js';
+import { caQuestions } from './ca-questions.js';
+import { imageObstacle, preflightQuestions } from './check-questions.js';
 import { parseMemberLine, printMemberLine } from './member-line.js';
 import type { InterviewEnvironment, MachineFacts } from './observation.js';
 import { otherSetups } from './other-setups.js';
@@ -28,6 +30,7 @@ const runQuestion = ({ hasSystemd }: MachineFacts): Question =>
       `one member that starts at boot; needs sudo and systemd${hasSystemd ? '' : ', which is not running here'}`,
     ],
     ['statefulset', 'in a Kubernetes cluster', 'as a StatefulSet: writes manifests for kubectl apply'],
+    ['files', 'on servers, from files that I copy', 'writes systemd units or static pods, and logs in to no server'],
     ...otherSetups.map(({ id, label, description }) => [id, label, description] as const),
   ]);
 
@@ -36,12 +39,18 @@ const engineQuestion = createChoiceQuestion('engine', 'Engine', [
   ['etcd', engineLabels.etcd, 'the original; downloaded where it is missing'],
 ]);
 
-const encryptionQuestion: Question = {
-  kind: 'yes-no',
-  id: 'encryptCa',
-  message: 'Protect the CA key with a passphrase?',
-  default: false,
-};
+const formatQuestion = createChoiceQuestion('format', 'Which files?', [
+  ['systemd', 'systemd units', 'with certificates and settings, in a folder for each server'],
+  ['static-pod', 'static pod manifests', 'with certificates, for servers that have a kubelet'],
+]);
+
+const nameQuestion = (answers: Answers, proposal: string): Question =>
+  planQuestion(answers, 'cluster', 'Cluster name', proposal);
+
+const permanentNameQuestion = (answers: Answers): Question => ({
+  ...nameQuestion(answers, applicationNames.find((name) => name === answers.purpose) ?? 'main'),
+  explanation: "The name can't be changed once the cluster runs.",
+});
 
 const memberCounts = ['1', '3', '5', '7'];
 
@@ -98,13 +107,18 @@ async function* allQuestions(answers: Answers, environment: InterviewEnvironment
   const { run } = answers;
   yield runQuestion(environment.observed);
   if (otherSetups.some(({ id }) => id === run)) return;
-  yield assumed(planQuestion(answers, 'cluster', 'Cluster name', defaultPlan.cluster.name));
-  yield assumed(engineQuestion, run === 'local');
+  if (run === 'files') yield formatQuestion;
+  // On servers the name is asked last, so that its default can follow from the application.
+  const asksName = run !== 'local' && run !== 'statefulset' && environment.knowsName !== true;
+  if (!asksName) yield assumed(nameQuestion(answers, defaultPlan.cluster.name));
+  const obstacle = await imageObstacle(answers, environment.checks);
+  yield assumed({ ...engineQuestion, ...(obstacle && { explanation: `note: ${obstacle}` }) }, run === 'local');
   if (run === 'local') yield* localQuestions(answers, environment);
   else if (run === 'statefulset') yield* podQuestions(answers);
   else yield* serverQuestions(answers, environment);
   yield* accessQuestions(answers);
-  yield assumed(encryptionQuestion);
+  if (asksName) yield permanentNameQuestion(answers);
+  yield* caQuestions(answers, environment.checks);
   yield* renewalQuestions(answers, environment);
 }
 

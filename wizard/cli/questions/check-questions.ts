@@ -7,13 +7,14 @@ import { defaultNodeVersion } from '../../packaging/platform.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import {
   automaticRelease,
+  chosenRunMode,
   memberIds,
   planFromAnswers,
   releaseFromAnswers,
   serversText,
   uncheckedId,
 } from './answers.js';
-import type { InterviewEnvironment } from './observation.js';
+import type { InterviewEnvironment, SetupChecks } from './observation.js';
 import { type Answers, assumed, type Choice, type Question } from './question.js';
 import { checkPathExists, createTextQuestion } from './task.js';
 
@@ -24,19 +25,19 @@ const reopening = (id: string, label: string): Choice => ({
   reopens: [id],
 });
 
+const uncheckedChoices: readonly Choice[] = [
+  { value: 'files', label: 'Only write the files', description: 'as with --files-only: you copy them to the servers' },
+  { value: 'skip', label: 'Install later', description: 'writes the files without these checks, for quorate deploy' },
+];
+
 /** @param corrections the choices besides changing the servers */
 export function failureQuestion(answers: Answers, failure: WizardError, corrections: readonly Choice[] = []): Question {
   const isOfHosts = failure.code !== 'engine-missing' && answers.servers !== undefined;
-  const filesOnly = {
-    value: 'skip',
-    label: 'Only write the files',
-    description: 'without these checks; quorate deploy installs them later',
-  };
   const choices = [
     ...(isOfHosts ? [reopening('servers', 'Change the servers')] : []),
     { value: 'retry', label: 'Try again', description: 'after you have fixed it in another terminal', reopens: [] },
     ...corrections,
-    ...(serversText(answers) === undefined ? [] : [filesOnly]),
+    ...(serversText(answers) === undefined ? [] : uncheckedChoices),
   ];
   return {
     kind: 'choice',
@@ -85,4 +86,11 @@ export async function* preflightQuestions(
       : memberIds(answers).map((id, at) => reopening(id, `Change the address or ports of member ${at + 1}`));
   const releases = needed.map((id) => reopening(id, `Use a file or another version of ${programs[id].title}`));
   yield failureQuestion(answers, failure, [...corrections, ...releases, reopening('engine', 'Change the engine')]);
+}
+
+/** Why pods of the included store would lack their image. */
+export async function imageObstacle(answers: Answers, checks: SetupChecks): Promise<string | undefined> {
+  const runsInPods = ['static-pod', 'statefulset'].includes(chosenRunMode(answers));
+  if (!runsInPods || (await checks.canBuildImage())) return undefined;
+  return "this machine can't build the included store's image, which takes Linux and a Node.js from nodejs.org: choose etcd, or build the image on such a machine";
 }

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import type { SuppliedCa } from '../../certificates/ca.js';
 import { findEtcdTool } from '../../engine/etcd-tools.js';
 import type { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
@@ -14,6 +15,17 @@ export interface MachineFacts {
   readonly hasEtcd: boolean;
 }
 
+export interface CaFiles {
+  readonly certificate: string;
+  readonly key?: string;
+  readonly root?: string;
+}
+
+export interface CheckedCa extends SuppliedCa {
+  /** Whether its key file has a passphrase. */
+  readonly isEncrypted: boolean;
+}
+
 /** Checks of servers and downloads. Each remembers its results, because the questions are worked out again after each answer. */
 export interface SetupChecks {
   /** Logs in. @param servers as they were typed */
@@ -21,6 +33,8 @@ export interface SetupChecks {
   /** Gets the release, and checks the hosts. */
   preflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined>;
   renewalObstacles(plan: Plan): Promise<readonly Finding[]>;
+  ownCa(files: CaFiles, plan: Plan): Promise<CheckedCa | WizardError>;
+  canBuildImage(): Promise<boolean>;
   forgetFailures(): void;
 }
 
@@ -30,6 +44,8 @@ export interface InterviewEnvironment {
   readonly observed: MachineFacts;
   readonly checks: SetupChecks;
   readonly now: Date;
+  /** Whether the command line has decided the cluster's name. */
+  readonly knowsName?: boolean;
 }
 
 /** This machine's externally reachable address, preferably IPv4; undefined if it has none. */

@@ -10,7 +10,7 @@ import { publicAddress } from '../../plan/server-addresses.js';
 import { parseServerList } from '../../plan/server-list.js';
 import { defaultPki } from '../../plan/values.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
-import { memberIds, planFromAnswers, planQuestion, serversText, uncheckedId } from './answers.js';
+import { choseFilesOnly, memberIds, planFromAnswers, planQuestion, serversText, uncheckedId } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
 import { printMemberLine } from './member-line.js';
 import type { InterviewEnvironment, SetupChecks } from './observation.js';
@@ -22,7 +22,7 @@ const longCertDays = 1825;
 /** None if the members have no servers, or those could not be reached. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {
   const text = serversText(answers);
-  const found = text === undefined ? [] : await checks.survey(text);
+  const found = text === undefined || answers.run === 'files' ? [] : await checks.survey(text);
   return found instanceof WizardError ? [] : found;
 }
 
@@ -38,15 +38,35 @@ const networkQuestion = (facts: readonly ServerFacts[]): Question =>
     ['public', 'the public ones', `${facts.map(outerAddress).join(', ')}: open ports 2379 and 2380 in the firewall`],
   ]);
 
+/** In a list of servers, a port would be that of SSH. */
+function checkNoPort(text: string): Finding | undefined {
+  if (!parseServerList(text).servers.some(({ destination }) => destination.startsWith('ssh://'))) return undefined;
+  return {
+    what: 'name the servers without ports',
+    hint: 'members use 2379 and 2380, which you can change in the plan',
+  };
+}
+
+function addressesQuestion(answers: Answers): Question {
+  const question = planQuestion(answers, 'servers', 'Addresses or DNS names of the servers:', '');
+  return {
+    ...question,
+    explanation: 'Name 1, 3 or 5 servers as members and clients reach them, such as: 10.0.0.1 10.0.0.2 10.0.0.3',
+    isList: true,
+    check: async (value) => (await question.check(value)) ?? checkNoPort(value),
+  };
+}
+
 export async function* serverQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
-  if (answers.run !== 'service')
+  if (answers.run === 'files') yield addressesQuestion(answers);
+  else if (answers.run !== 'service')
     yield {
       ...planQuestion(answers, 'servers', 'Servers, as you type them after ssh:', ''),
       explanation: 'Name 1, 3 or 5 servers, such as: ubuntu@10.0.0.1 ubuntu@10.0.0.2 db3',
       isList: true,
     };
   const text = serversText(answers) ?? '';
-  const survey = await environment.checks.survey(text);
+  const survey = answers.run === 'files' ? [] : await environment.checks.survey(text);
   if (survey instanceof WizardError) yield failureQuestion(answers, survey);
   const facts = survey instanceof WizardError ? [] : survey;
   if (facts.some((server) => publicAddress(server) !== undefined)) yield networkQuestion(facts);
@@ -61,8 +81,9 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
   if (facts.length > 0) yield* preflightQuestions(answers, environment, facts);
 }
 
-/** What keeps a timer from renewing the certificates; undefined unless there are servers that passed the checks. */
+/** What keeps a timer from renewing the certificates; undefined without servers, or if they are checked later. */
 export async function renewalObstacles(answers: Answers, checks: SetupChecks): Promise<readonly Finding[] | undefined> {
+  if (choseFilesOnly(answers)) return [{ what: 'you copy the files to the servers' }];
   if (serversText(answers) === undefined || answers[uncheckedId(answers)] !== undefined) return undefined;
   const { plan } = planFromAnswers(answers, await serverFacts(answers, checks));
   return [...(await checks.renewalObstacles(plan)), ...(answers.encryptCa === true ? [encryptedCaObstacle] : [])];
@@ -100,6 +121,7 @@ export async function* renewalQuestions(
         'you renew them by hand, or enable automatic renewal later',
       ],
     ]),
+    assumed: choseFilesOnly(answers),
     explanation: `Certificates can't be renewed automatically: ${obstacles.map(({ what }) => what).join('; ')}.`,
   };
 }

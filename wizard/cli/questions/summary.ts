@@ -4,6 +4,7 @@ import {
   backupSettings,
   type EngineName,
   hasHostUpkeep,
+  isFilesOnly,
   type Member,
   type Plan,
   quorumSize,
@@ -11,6 +12,7 @@ import {
   rootUserAndRole,
   type User,
 } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../text/shown.js';
 import type { Fact } from '../layout.js';
 import { printMemberLine } from './member-line.js';
@@ -39,14 +41,21 @@ function memberLine(member: Member): string {
   return printMemberLine(member) + login;
 }
 
+function backupFacts(plan: Plan): readonly Fact[] {
+  if (hasHostUpkeep(plan))
+    return [['Backups', `every ${pluralize(backupSettings(plan).everyHours, 'hour')}, on the servers`]];
+  return isFilesOnly(plan) ? [['Backups', 'none, until you schedule them']] : [];
+}
+
 /** A new cluster in a few lines, for the user to confirm. */
 export function summarizePlan(plan: Plan): readonly Fact[] {
   const { cluster, members, access } = plan;
   const more = access.users.length - usersShownMax;
   const tolerated = members.length - quorumSize(members.length);
   const size = `${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`;
-  const tolerance =
-    cluster.run === 'local' ? '' : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
+  const tolerance = runtimeFor(plan).layout.sharesAddresses
+    ? ''
+    : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
   const users = access.users.slice(0, usersShownMax).map((user) => `${user.name}: ${permissionsOf(plan, user)}`);
   return [
     ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
@@ -56,8 +65,6 @@ export function summarizePlan(plan: Plan): readonly Fact[] {
       ...(users.length === 0 ? ['only root'] : users),
       ...(more > 0 ? [`and ${pluralize(more, 'more user')}`] : []),
     ],
-    ...(hasHostUpkeep(plan)
-      ? [['Backups', `every ${pluralize(backupSettings(plan).everyHours, 'hour')}, on the servers`] as const]
-      : []),
+    ...backupFacts(plan),
   ];
 }

@@ -1,8 +1,6 @@
 import type { Finding } from '../../errors/finding.js';
 import { withMember } from '../../plan/edit-text.js';
-import { podMember } from '../../plan/kubernetes-schema.js';
-import { namespaceOf } from '../../plan/namespace.js';
-import { localPorts, type Plan } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { roleTasks, userTasks } from './access-tasks.js';
@@ -36,11 +34,8 @@ function nextMemberName({ members }: Plan): string {
 
 /** Empty for servers, whose addresses can't be guessed. */
 function nextMemberLine(plan: Plan): string {
-  const { cluster, members } = plan;
-  if (runsLocally(plan)) return `${nextMemberName(plan)} 127.0.0.1:${localPorts(members.length).clientPort}`;
-  if (cluster.run !== 'statefulset') return '';
-  const pod = podMember(cluster.name, namespaceOf(plan), members.length);
-  return `${pod.name} ${pod.host}`;
+  const next = runtimeFor(plan).layout.nextMember?.();
+  return next === undefined ? '' : `${next.name ?? nextMemberName(plan)} ${next.address}`;
 }
 
 function memberTasks(plan: Plan): readonly MenuTask[] {

@@ -47,6 +47,7 @@ export function film(
       .replace(/^\[\d+\/\d+\] .*\n/gm, '')
       .replace(/^warning: no security fixes for Node\.js[^\n]*\n/m, '')
       .replace(/,\s+which\s+is\s+not\s+running\s+here$/gm, '')
+      .replace(/^note: this machine can't build .*\n/gm, '')
       .replace(/^checking demo\n/gm, '')
       .trim();
   return {

@@ -36,8 +36,10 @@ withSsh.test('servers can be pasted in lines, corrected after a failed login, an
   await select(pane, 'Change the servers');
   await pane.shows(/\? Servers.*127\.0\.0\.2:9/);
   answer(pane, unreachable);
-  await choose(pane, 'How do you want', 'Only write the files');
+  await choose(pane, 'How do you want', 'Install later');
   await choose(pane, 'What will use it', 'Traefik');
+  await pane.shows(/\? Cluster name \(traefik\)/);
+  pane.press('Enter');
   await choose(pane, 'Write it now', 'Change something');
   await take('which answer', /Which answer[\s\S]*⏎ select/);
   await select(pane, 'Cluster name');
@@ -66,13 +68,57 @@ judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks ag
   t.regex(execFileSync('openssl', verify, { cwd: dir, encoding: 'utf8' }), /OK/);
 });
 
+judge('tmux', 'openssl').test("the wizard writes only files, under the company's CA", async (t) => {
+  t.timeout(120_000);
+  const folder = temporaryFolder(t);
+  const dir = join(folder, 'quorate');
+  const openssl = (line: string): string =>
+    execFileSync('openssl', line.split(' '), { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650';
+  for (const name of ['acme', 'other'])
+    openssl(`${request} -subj /CN=${name} -addext keyUsage=keyCertSign,cRLSign -keyout ${name}.key -out ${name}.crt`);
+  const pane = openPane(t, `cd '${folder}'; ${command(dir)}`);
+  const reply = async (question: string, text: string): Promise<void> => {
+    await pane.shows(new RegExp(`^\\? ${question}`, 'm'));
+    answer(pane, text);
+  };
+  const nameFiles = async (key: string): Promise<void> => {
+    await reply('CA certificate', 'acme.crt');
+    await reply('CA key', key);
+    await reply('Root certificate', '');
+  };
+  await choose(pane, 'Where will', 'on servers, from files');
+  await choose(pane, 'Which files', 'static pod');
+  await choose(pane, 'Engine', 'etcd');
+  await reply('Addresses', '127.0.0.9');
+  await choose(pane, 'What will use it', 'Kubernetes');
+  await reply('Cluster name', '');
+  await choose(pane, 'Write it now', 'Change something');
+  await choose(pane, 'Which answer', 'Certificate authority');
+  await choose(pane, 'Certificate authority', 'your company');
+  await nameFiles('other.key');
+  await choose(pane, 'How do you want', 'Change the files');
+  await nameFiles('acme.key');
+  await pane.shows(/CA +acme, imported/);
+  t.false(existsSync(dir));
+  await choose(pane, 'Write it now', 'Write the files');
+  await pane.shows(/README\.md[\s\S]*ended with 0/);
+  t.regex(openssl('verify -CAfile acme.crt quorate/members/m1/etc/quorate/server.crt'), /OK/);
+  t.true(existsSync(join(dir, 'members/m1/etc/kubernetes/manifests/m1.yaml')));
+});
+
 judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   for (const [line, code, message] of [
-    [`init ${unreachable} --yes`, 1, /Connection refused/],
+    [`init ${unreachable} --yes`, 1, /Connection refused.*add --files-only/s],
     [`init ${unreachable}`, 2, /no terminal/],
     ['init 10.0.1 --yes', 2, /not a valid IPv4/],
     ['init --for postgres --yes', 2, /not one of app, kubernetes, patroni/],
+    ['init --files-only', 2, /needs the hosts' addresses\nhint: quorate init HOST… --files-only/],
+    ['init 127.0.0.1:2379 --files-only', 2, /without ports/],
+    ['init 127.0.0.1 --files-only --etcd 3.6.0', 2, /installs no programs/],
+    ['init 127.0.0.1 --files-only --members 3', 2, /differs from the number of hosts/],
+    ['init --members 2 --yes', 2, /not 1, 3, 5 or 7/],
     ['--yes statsu', 2, /no command "statsu"/],
   ] as const) {
     const result = await runHere(['--dir', dir, ...line.split(' ')]);
@@ -88,8 +134,8 @@ terminal.test('a StatefulSet, line by line: 3 is three members, and nothing on t
   const pane = openPane(t, `${command(dir)} --plain`);
   const { take, end } = film(t, pane, 'statefulset-plain', dir);
   const steps: readonly (readonly [shown: RegExp, typed: string])[] = [
-    [/Where will the cluster run\? \[[^\]]*\]: $/m, '8'],
-    [/is not a number from 1 to 7[\s\S]*: $/m, '5'],
+    [/Where will the cluster run\? \[[^\]]*\]: $/m, '9'],
+    [/is not a number from 1 to 8[\s\S]*: $/m, '5'],
     [/Engine \[.*: $/m, '<'],
     [/cluster run\? \[a number, Enter: 5\]: $/m, ''],
     [/Engine [\s\S]*Engine \[.*: $/m, '2'],

@@ -23,6 +23,8 @@ export const environmentWith = (checks: Partial<SetupChecks> = {}): InterviewEnv
     survey: async (text) => factsOf(text),
     preflight: async () => undefined,
     renewalObstacles: async () => [],
+    ownCa: () => Promise.reject(new Error('no CA files in this test')),
+    canBuildImage: async () => true,
     forgetFailures: () => {},
     ...checks,
   },

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { planFromAnswers, serversText } from '../../../../wizard/cli/questions/answers.js';
+import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
 import { Interview } from '../../../../wizard/cli/questions/interview.js';
 import type { SetupChecks } from '../../../../wizard/cli/questions/observation.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
@@ -70,11 +71,11 @@ async function interview(typed: string[], checks: Partial<SetupChecks> = {}): Pr
   return { plan: planFromAnswers(answers, factsOf(serversText(answers) ?? '')).plan, asked };
 }
 
-test('servers behind NAT without unattended renewal take six questions', async (t) => {
+test('servers behind NAT without unattended renewal take seven questions', async (t) => {
   const { plan, asked } = await interview(['systemd', 'etcd', 'me@203.0.113.1'], {
     renewalObstacles: async () => [{ what: 'no' }],
   });
-  t.deepEqual(asked, ['run', 'engine', 'servers', 'network', 'purpose', 'certDays']);
+  t.deepEqual(asked, ['run', 'engine', 'servers', 'network', 'purpose', 'cluster', 'certDays']);
   t.like(plan, {
     cluster: { ssh: { user: 'me' } },
     members: [{ host: '10.0.0.1', ssh: 'me@203.0.113.1', addresses: ['203.0.113.1'], listen: undefined }],
@@ -108,6 +109,7 @@ test('after a failed check, only the corrected answer is asked again', async (t)
     'unchecked db',
     'member1 db',
     'purpose',
+    'cluster',
   ]);
   t.like(plan, { cluster: { engine: 'etcd' }, members: [{ ssh: 'db', clientPort: 12_379 }] });
 });
@@ -115,4 +117,21 @@ test('after a failed check, only the corrected answer is asked again', async (t)
 test('a service on this machine does not replace the installed command', async (t) => {
   const { plan } = await interview(['service']);
   t.like(plan, { cluster: { run: 'systemd', instance: 'store' }, members: [{ local: true, ssh: undefined }] });
+});
+
+test('the choice of an engine for pods says if this machine cannot build the image', async (t) => {
+  const explanation = async (run: string, canBuild: boolean): Promise<string> =>
+    (await nextQuestion({ run, cluster: 'demo' }, environmentWith({ canBuildImage: async () => canBuild })))
+      ?.explanation ?? '';
+  t.regex(await explanation('statefulset', false), /can't build .* image/);
+  t.regex(await explanation('static-pod', false), /can't build .* image/);
+  t.is(await explanation('static-pod', true), '');
+  t.is(await explanation('systemd', false), '');
+});
+
+test('"Only write the files" after a failed login gives a plan that needs no deployment', async (t) => {
+  const { plan } = await interview(['systemd', 'etcd', 'db', 'files'], {
+    survey: async () => new WizardError('host-failed', 'refused'),
+  });
+  t.like(plan, { cluster: { name: 'main', filesOnly: true }, upkeep: undefined });
 });

@@ -6,6 +6,9 @@ export const setupCommands = {
     summary: 'set up a cluster on this machine or on servers, or manage it from a menu',
     arguments: { '[hosts...]': 'servers to install it on, as for ssh: [USER@]HOST; localhost installs a service here' },
     options: {
+      '--files-only': 'only write certificates, systemd units and a README for these hosts; logs in to none',
+      '--static-pods': 'static pod manifests for these hosts, instead of systemd units',
+      '--members <count>': 'the number of members on this machine: 1, 3, 5 or 7; by default 3',
       '--name <name>': 'name of the cluster; by default demo',
       '--engine <engine>': 'included, which is the default, or etcd',
       '--for <application>':
@@ -21,6 +24,7 @@ export const setupCommands = {
       'quorate init --yes --dir demo': 'the same without questions, in ./demo',
       'quorate init ubuntu@db1 ubuntu@db2 ubuntu@db3 --for patroni --yes':
         'installs a cluster for Patroni on three servers',
+      'quorate init 10.0.0.1 10.0.0.2 10.0.0.3 --files-only': 'writes systemd units and certificates for you to copy',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
     changesCluster: ({ dryRun }) => dryRun !== true,

@@ -1,6 +1,7 @@
 // Runs the checks that the wizard's questions depend on, and shows their progress.
 
-import { findEtcdTool } from '../../../engine/etcd-tools.js';
+import { machine } from 'node:os';
+import { engineFor } from '../../../engine/engines.js';
 import { defaultEtcdVersion } from '../../../engine/etcd-versions.js';
 import { WizardError } from '../../../errors/errors.js';
 import { findRenewalObstacles } from '../../../operations/upkeep/renewal.js';
@@ -16,6 +17,7 @@ import { ignoreTypeAhead } from '../../questions/ask.js';
 import { runsLocally } from '../../questions/last-steps.js';
 import type { SetupChecks } from '../../questions/observation.js';
 import type { Context } from '../command.js';
+import { checkOwnCa } from './own-ca.js';
 
 async function survey(context: Context, servers: string): Promise<readonly ServerFacts[] | WizardError> {
   const { terminal } = context;
@@ -36,11 +38,24 @@ async function survey(context: Context, servers: string): Promise<readonly Serve
 }
 
 /** The etcd that has to be installed for members on this machine, if any. */
-export const missingLocalEtcd = async (
+export async function missingLocalEtcd(
   plan: Plan,
   { etcd = defaultEtcdVersion }: ReleaseOptions,
-): Promise<string | undefined> =>
-  runsLocally(plan) && plan.cluster.engine === 'etcd' && (await findEtcdTool('etcd')) === undefined ? etcd : undefined;
+): Promise<string | undefined> {
+  if (!runsLocally(plan)) return undefined;
+  try {
+    await engineFor(plan).executable();
+    return undefined;
+  } catch (error) {
+    if (error instanceof WizardError && error.code === 'engine-missing') return etcd;
+    throw error;
+  }
+}
+
+async function canBuildImage(): Promise<boolean> {
+  const { checkOwnNode } = await import('../../../packaging/own-platform.js');
+  return checkOwnNode(machine()) === undefined;
+}
 
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
   const { terminal } = context;
@@ -78,6 +93,11 @@ export function createSetupChecks(context: Context): SetupChecks {
       ),
     renewalObstacles: (plan) =>
       once(['renewal', plan.cluster, plan.members], () => findRenewalObstacles(plan, context)),
+    ownCa: (files, plan) =>
+      once(['ca', files, plan.cluster, plan.members, plan.access], () =>
+        checkOwnCa(context, files, plan).catch(asFailure),
+      ),
+    canBuildImage: () => once(['image'], canBuildImage),
     forgetFailures() {
       for (const [key, result] of results) if (result instanceof WizardError) results.delete(key);
     },

@@ -5,6 +5,7 @@ import type { Plan } from '../../../plan/plan.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan } from '../plan-file.js';
+import { answersFromOptions, refuseMixtures } from './given-answers.js';
 
 /** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
 function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
@@ -20,15 +21,15 @@ function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: bo
 export async function initCommand(context: Context, given: Options<'init'>): Promise<ExitCode> {
   const { interactive } = context.terminal;
   const { answers: file, yes = false, dryRun = false } = given;
-  const hasAnswers = [given.hosts?.[0], given.name, given.engine, given.for, given.etcd, given.node].some(
-    (each) => each !== undefined,
-  );
+  const hasAnswers = Object.keys(answersFromOptions(given)).length > 0;
   if (hasAnswers && file !== undefined)
     throw usageError('--answers excludes hosts and other answers', 'put them in the file');
-  if (given.etcd !== undefined && given.engine === 'included') throw usageError('--etcd needs --engine etcd');
   const asks = interactive && !yes;
+  refuseMixtures(given, asks);
   const existing = await findPlan(context);
-  if (!interactive && !yes && !dryRun && file === undefined) throw unattended(context, existing, hasAnswers);
+  const writesNewFiles = given.filesOnly === true && existing === undefined;
+  if (!interactive && !yes && !dryRun && !writesNewFiles && file === undefined)
+    throw unattended(context, existing, hasAnswers);
   const isGuided = asks && file === undefined;
   if (existing === undefined && (hasAnswers || isGuided))
     return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);

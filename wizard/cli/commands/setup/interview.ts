@@ -1,5 +1,6 @@
 // Asks the wizard's questions, shows the summary, and lets the user change any answer.
 
+import type { SuppliedCa } from '../../../certificates/ca.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { WizardError } from '../../../errors/errors.js';
 import type { Finding } from '../../../errors/finding.js';
@@ -7,17 +8,19 @@ import { usageError } from '../../../errors/usage.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Plan } from '../../../plan/plan.js';
 import { probePort } from '../../../runtime/ports.js';
-import { quoteValue } from '../../../text/shown.js';
+import { escapeInvisible, quoteValue } from '../../../text/shown.js';
 import { passphraseVariable } from '../../given-secrets.js';
 import type { Fact } from '../../layout.js';
 import { chosenPasswords, planFromAnswers, releaseFromAnswers } from '../../questions/answers.js';
 import { prompter } from '../../questions/ask.js';
+import { chosenCa } from '../../questions/ca-questions.js';
+import { imageObstacle } from '../../questions/check-questions.js';
 import { Interview, type InterviewState } from '../../questions/interview.js';
-import { runsLocally } from '../../questions/last-steps.js';
+import { canDeployOverSsh, runsLocally } from '../../questions/last-steps.js';
 import { gatherMachineFacts } from '../../questions/observation.js';
 import { otherSetups } from '../../questions/other-setups.js';
 import { findingText } from '../../questions/plain.js';
-import { type Answer, type Answers, backAnswer, type Prompter, type Question } from '../../questions/question.js';
+import { type Answer, backAnswer, type Prompter, type Question } from '../../questions/question.js';
 import { firstExpiry, renewalObstacles, serverFacts } from '../../questions/server-questions.js';
 import { summarizePlan } from '../../questions/summary.js';
 import { createChoiceQuestion } from '../../questions/task.js';
@@ -26,6 +29,7 @@ import { reportError } from '../../report.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { createSetupChecks } from './checks.js';
+import { answersFromOptions } from './given-answers.js';
 import { runUntilDone } from './run-task.js';
 
 export interface Setup {
@@ -34,17 +38,10 @@ export interface Setup {
   readonly passwords: ReadonlyMap<string, string>;
   readonly release: ReleaseOptions;
   readonly encryptsCa: boolean;
+  /** Undefined if Quorate creates the CA. */
+  readonly ca: SuppliedCa | undefined;
   /** False if only the files are written. */
   readonly starts: boolean;
-}
-
-/** The answers that arguments and options give. */
-export function answersFromOptions({ hosts = [], name, engine, for: purpose, etcd, node }: Options<'init'>): Answers {
-  const servers = hosts.length === 0 ? {} : { run: 'systemd', servers: hosts.join(' ') };
-  const answers = { ...servers, cluster: name, engine: engine ?? (etcd && 'etcd'), purpose, etcd, node };
-  return Object.fromEntries(
-    Object.entries(answers).flatMap(([id, answer]) => (answer === undefined ? [] : [[id, answer]])),
-  );
 }
 
 /** Why a question's default, which may come from the command line, is no valid answer. */
@@ -56,9 +53,20 @@ async function checkDefault(question: Question): Promise<Finding | undefined> {
   };
 }
 
+function withFilesOnlyHint(failure: WizardError): WizardError {
+  const { code, message, details, hint } = failure;
+  if (code !== 'host-failed') return failure;
+  const alternative = 'to write the files without logging in, add --files-only';
+  return new WizardError(code, message, {
+    ...details,
+    cause: failure,
+    hint: hint === undefined ? alternative : `${hint}\n${alternative}`,
+  });
+}
+
 const acceptDefaults: Prompter = {
   async ask(question) {
-    if (question.kind === 'choice' && question.failure !== undefined) throw question.failure;
+    if (question.kind === 'choice' && question.failure !== undefined) throw withFilesOnlyHint(question.failure);
     const finding = await checkDefault(question);
     if (finding !== undefined) throw usageError(finding.what, finding.hint);
     return question.default;
@@ -94,19 +102,23 @@ async function chooseAnswer({ answered, answers }: InterviewState): Promise<stri
 
 function reviewQuestion({ plan, starts }: Setup): Question {
   const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
+  const later = runsLocally(plan) ? 'Only write the files' : 'Install later';
   const files = [
     'files',
-    starts ? 'Only write the files' : 'Write the files',
+    starts ? later : 'Write the files',
     'the plan, certificates and settings; nothing is started',
   ] as const;
   return createChoiceQuestion('review', starts ? `${verb} it now?` : 'Write it now?', [
     starts ? ['start', verb, `writes the files, and ${how}`] : files,
     ['users', 'Add users and roles', 'each user gets a client kit; you can also add or invite users later'],
-    ['change', 'Change something', 'such as the name, the engine, the application, addresses, or a CA passphrase'],
+    ['change', 'Change something', 'such as the name, the engine, addresses, or your own CA'],
     ...(starts ? [files] : []),
     ['quit', 'Quit', 'nothing is written'],
   ]);
 }
+
+const caFacts = ({ ca }: Setup): readonly Fact[] =>
+  ca === undefined ? [] : [['CA', `${escapeInvisible(ca.certificates[0].commonName)}, imported with its key`]];
 
 function renewalFacts(plan: Plan, obstacles: readonly Finding[] | undefined, now: Date): readonly Fact[] {
   if (obstacles === undefined) return [];
@@ -133,7 +145,13 @@ export async function interviewForSetup(
   const hasPassphrase = given.caPassphraseFd !== undefined || Boolean(context.environment[passphraseVariable]);
   const interview = new Interview(
     asks ? askUser(context) : acceptDefaults,
-    { probe: probePort, observed: await gatherMachineFacts(), checks, now: now() },
+    {
+      probe: probePort,
+      observed: await gatherMachineFacts(),
+      checks,
+      now: now(),
+      knowsName: given.name !== undefined || !asks,
+    },
     { ...answersFromOptions(given), ...(hasPassphrase && { encryptCa: true }) },
   );
   if (asks)
@@ -157,13 +175,21 @@ export async function interviewForSetup(
       passwords: chosenPasswords(answers),
       release: releaseFromAnswers(answers),
       encryptsCa: answers.encryptCa === true,
-      starts: runsLocally(plan) || obstacles !== undefined,
+      starts: runsLocally(plan) || (canDeployOverSsh(plan) && obstacles !== undefined),
+      ca: await chosenCa(answers, checks),
     };
     for (const option of ['etcd', 'node'] as const)
       if (given[option] !== undefined && answers[option] === undefined && runsLocally(plan))
         terminal.warn(`--${option} has no effect: members on this machine use the programs that it has`);
+    const imageWarning = answers.engine === 'included' ? await imageObstacle(answers, checks) : undefined;
+    if (imageWarning !== undefined) terminal.warn(imageWarning);
     if (given.dryRun === true) return setup;
-    terminal.facts([...summarizePlan(plan), ...renewalFacts(plan, obstacles, now()), ['Folder', dir]]);
+    terminal.facts([
+      ...summarizePlan(plan),
+      ...renewalFacts(plan, obstacles, now()),
+      ...caFacts(setup),
+      ['Folder', dir],
+    ]);
     for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
     const decision = asks ? await review(interview, state, setup) : setup;
     if (decision !== undefined) return decision;

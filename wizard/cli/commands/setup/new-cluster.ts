@@ -3,7 +3,7 @@
 import { installEtcdTools } from '../../../engine/etcd-tools.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { applicationOf } from '../../../plan/applications.js';
-import type { Plan } from '../../../plan/plan.js';
+import { isFilesOnly, type Plan } from '../../../plan/plan.js';
 import { parseServerList } from '../../../plan/server-list.js';
 import { probePort, withFreePorts } from '../../../runtime/ports.js';
 import { isOwnHost } from '../../../runtime/ssh/this-machine.js';
@@ -13,8 +13,10 @@ import { type Options, parseReleaseOptions } from '../options.js';
 import { missingLocalEtcd } from './checks.js';
 import { issueGatewayCertificate } from './connection-settings.js';
 import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
+import { answersFromOptions } from './given-answers.js';
 import { installOnServers, printInstallInstructions, releaseWords, startOnThisMachine } from './install.js';
-import { answersFromOptions, interviewForSetup, type Setup } from './interview.js';
+import { interviewForSetup, type Setup } from './interview.js';
+import { importChosenCa } from './own-ca.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
 async function decide(context: Context, given: Options<'init'>, asks: boolean): Promise<Setup | ExitCode> {
@@ -35,11 +37,12 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   if (typeof setup === 'number') return setup;
   const { passwords, release, starts } = setup;
   // Another process may have taken a port meanwhile.
-  const plan = runsLocally(setup.plan) ? await withFreePorts(setup.plan, probePort, context.say) : setup.plan;
-  if (given.dryRun === true) return previewFolder(context, plan);
-  const etcd = await missingLocalEtcd(plan, release);
+  const chosen = runsLocally(setup.plan) ? await withFreePorts(setup.plan, probePort, context.say) : setup.plan;
+  if (given.dryRun === true) return previewFolder(context, chosen);
+  const etcd = await missingLocalEtcd(chosen, release);
   if (etcd !== undefined) context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, context)}`);
-  await writeFolder(context, plan, { isNew: true, asks, passwords });
+  if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
+  const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
   await issueGatewayCertificate(context, plan);
   if (!starts) printInstallInstructions(context, plan, release);
   else if (runsLocally(plan)) await startOnThisMachine(context, plan);
@@ -50,7 +53,9 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
 function matchesOptions(plan: Plan, given: Options<'init'>): boolean {
   const { servers, ...answers } = answersFromOptions(given);
   const planned = {
-    run: plan.cluster.run,
+    run: isFilesOnly(plan) ? 'files' : plan.cluster.run,
+    format: plan.cluster.run,
+    count: String(plan.members.length),
     cluster: plan.cluster.name,
     engine: plan.cluster.engine,
     purpose: applicationOf(plan) ?? 'app',
@@ -77,13 +82,14 @@ export async function resumeSetup(
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();
   await writeFolder(context, plan, { isNew: false, asks });
-  if (!runsLocally(plan))
+  if (isFilesOnly(plan)) printInstallInstructions(context, plan);
+  else if (runsLocally(plan)) await startOnThisMachine(context, plan);
+  else
     return installOnServers(
       context,
       plan,
       [...(asks ? [] : ['--yes']), ...releaseWords(parseReleaseOptions(given))],
       asks,
     );
-  await startOnThisMachine(context, plan);
   return exitCodes.done;
 }

@@ -1,0 +1,95 @@
+// test/servers/files-only.long.test.ts installs these files on booted hosts.
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import test from 'ava';
+import { parse } from 'yaml';
+import { commandsUnder } from '../../../markdown.js';
+import { temporaryFolder } from '../../apply/folder.js';
+import { runHere } from './quorate.js';
+
+const init = ['init', '127.0.0.91', '--files-only'];
+
+async function filesFor(t: ExecutionContext, engine: string) {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const run = (...words: string[]) => runHere(['--dir', dir, ...words]);
+  const read = (path: string): string => readFileSync(join(dir, path), 'utf8');
+  const edit = async (from: RegExp, to: string): Promise<void> => {
+    writeFileSync(join(dir, 'quorate.yaml'), read('quorate.yaml').replace(from, to));
+    t.like(await run('apply', '--yes'), { code: 0 });
+  };
+  const { code, stdout, stderr } = await run(...init, '--engine', engine);
+  t.is(code, 0, stderr);
+  return { dir, run, read, edit, printed: stdout + stderr };
+}
+
+test.serial('no command but deploy runs ssh or suggests deploy, even while no member responds', async (t) => {
+  const bin = temporaryFolder(t);
+  writeFileSync(join(bin, 'ssh'), '#!/bin/sh\n: >"$0.ran"\nexit 255\n', { mode: 0o755 });
+  const { PATH } = process.env;
+  process.env.PATH = `${bin}:${PATH}`;
+  t.teardown(() => void Object.assign(process.env, { PATH }));
+  const { run } = await filesFor(t, 'etcd');
+  for (const [words, expected] of [
+    [[...init, '--yes'], 0],
+    [['apply', '--live', '--yes'], 2],
+    [['status'], 1],
+    [['up'], 1],
+  ] as const) {
+    const { code, stdout, stderr } = await run(...words);
+    t.is(code, expected, stderr);
+    t.regex(stdout + stderr, /members\/README\.md/);
+    t.notRegex(stdout + stderr, /quorate deploy/);
+  }
+  t.false(existsSync(join(bin, 'ssh.ran')));
+  await run('deploy', '--yes');
+  t.true(existsSync(join(bin, 'ssh.ran')));
+});
+
+test('files for etcd need no Quorate on the hosts, and compact the history unless it is kept', async (t) => {
+  const { dir, read, edit, printed } = await filesFor(t, 'etcd');
+  t.regex(printed, /Backups +none/);
+  t.false(existsSync(join(dir, 'members/m1/etc/systemd/system/quorate-upkeep.service')));
+  t.regex(read('members/m1/etc/quorate/member.env'), /AUTO_COMPACTION_RETENTION="?24h/);
+
+  await edit(/$/, 'upkeep: { onHosts: true, keepHistory: true }\n');
+  t.notRegex(read('members/m1/etc/quorate/member.env'), /COMPACTION/);
+  const program = /^ExecStart=(\S+)/m.exec(read('members/m1/etc/systemd/system/quorate-upkeep.service'))?.[1];
+  t.regex(read('members/README.md'), new RegExp(`ln -sfn \\S+ ${program}\n.*--now etcd quorate-upkeep.timer`, 's'));
+});
+
+test("the README's commands put the files of an instance where its units read them", async (t) => {
+  const { dir, read, edit } = await filesFor(t, 'included');
+  await edit(/^cluster:/m, 'cluster:\n  instance: events');
+  const root = join(dir, 'host');
+  mkdirSync(root);
+  const lines = commandsUnder(read('members/README.md'), 'Change').join('').split('\n');
+  const pack = lines.find((line) => line.includes('tar -cf'));
+  const unpack = lines.find((line) => line.includes(' -C / '))?.replace(' -C / ', ' -C ../host ');
+  execFileSync('sh', ['-ec', `${pack}\n${unpack}`], { cwd: join(dir, 'members') });
+  t.is(statSync(join(dir, 'members/member-m1.tar')).mode & 0o077, 0);
+  const settings = /^EnvironmentFile=(.*)/m.exec(read('host/etc/systemd/system/quorate-events.service'))?.[1];
+  const crl = /CLIENT_CRL_FILE="?([^"\n]+)/.exec(read(`host${settings}`))?.[1];
+  t.true(existsSync(`${root}${crl}`));
+});
+
+test('each example in a new plan works', async (t) => {
+  const { dir, read, edit } = await filesFor(t, 'included');
+  await edit(/# (settings:.*\n +)# /, '$1');
+  t.regex(read('members/m1/etc/quorate/member.env'), /QUOTA_BACKEND_BYTES="?8589934592/);
+  for (const name of ['example-user', 'example-role']) {
+    await edit(new RegExp(`# (- { name: ${name})`), '$1');
+    t.true(read('members/m1/etc/quorate/initial-access.json').includes(name));
+  }
+  await edit(/ }\n +# .*braces: (.*)/, ', $1 }');
+  const check = ['x509', '-noout', '-checkhost', 'store.example.com', '-in', 'members/m1/etc/quorate/server.crt'];
+  t.regex(execFileSync('openssl', check, { cwd: dir, encoding: 'utf8' }), /does match/);
+  t.notRegex(read('quorate.yaml'), /^ +# +(- |\S+:)/m, 'no example is left');
+});
+
+test('--members sets the size of a local cluster', async (t) => {
+  const { stdout } = await runHere(['init', '--members', '1', '--dry-run', '--dir', temporaryFolder(t)]);
+  t.is(parse(stdout).members.length, 1);
+});
