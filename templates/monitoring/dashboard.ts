@@ -1,5 +1,14 @@
 import { etcdJobName, labelSelector, type MonitoredCluster, nodeExporterJobName } from './prometheus.js';
 
+interface Threshold {
+  readonly color: 'green' | 'orange' | 'red';
+  /** Null for the first. */
+  readonly value: number | null;
+}
+
+const hourSeconds = 3600;
+const daySeconds = 24 * hourSeconds;
+
 interface Panel {
   readonly title: string;
   readonly description: string;
@@ -7,6 +16,8 @@ interface Panel {
   readonly unit: string;
   /** Shows the name in the legend instead of the value. */
   readonly showsName?: true;
+  /** Colours from the lowest value up. Without them, Grafana shows every value from 80 on in red. */
+  readonly thresholds?: readonly Threshold[];
   /** PromQL queries by legend format, in which `{{member}}` expands to that label. */
   readonly queries: Readonly<Record<string, string>>;
 }
@@ -14,12 +25,19 @@ interface Panel {
 /** Stat panels for the top of the dashboard. */
 function figures(monitored: MonitoredCluster): readonly Panel[] {
   const members = labelSelector({ job: etcdJobName(monitored) });
-  const own = labelSelector({ job: nodeExporterJobName(monitored), dir: monitored.dir });
+  const { cluster, dir, hostUpkeepUnit, backupEveryHours } = monitored;
+  const job = nodeExporterJobName(monitored);
+  const ofUpkeep = (name: string): string =>
+    hostUpkeepUnit === undefined
+      ? `quorate_${name}${labelSelector({ job, dir })}`
+      : `quorate_host_${name}${labelSelector({ job, cluster })}`;
+  const count = monitored.members.length;
   return [
     {
       title: 'Members that respond',
-      description: `Of ${monitored.members.length}. The cluster needs a majority of them.`,
+      description: `Of ${count}. The cluster needs a majority of them.`,
       unit: 'none',
+      thresholds: [{ color: 'red', value: null }, { color: 'orange', value: Math.floor(count / 2) + 1 }, { color: 'green', value: count }],
       queries: { members: `sum(up${members})` },
     },
     {
@@ -27,19 +45,22 @@ function figures(monitored: MonitoredCluster): readonly Panel[] {
       description: 'The member through which all writes go.',
       unit: 'none',
       showsName: true,
+      thresholds: [{ color: 'green', value: null }],
       queries: { '{{member}}': `etcd_server_is_leader${members} == 1` },
     },
     {
       title: 'Age of the latest backup',
       description: 'quorate upkeep saves backups.',
       unit: 's',
-      queries: { age: `time() - quorate_backup_timestamp_seconds${own}` },
+      thresholds: [{ color: 'green', value: null }, { color: 'red', value: 2 * backupEveryHours * hourSeconds }],
+      queries: { age: `time() - max(${ofUpkeep('backup_timestamp_seconds')})` },
     },
     {
       title: 'Next certificate expires in',
       description: 'quorate upkeep renews certificates when a third of their lifetime is left.',
       unit: 's',
-      queries: { 'time left': `min(quorate_certificate_not_after_timestamp_seconds${own}) - time()` },
+      thresholds: [{ color: 'red', value: null }, { color: 'orange', value: 7 * daySeconds }, { color: 'green', value: 30 * daySeconds }],
+      queries: { 'time left': `min(${ofUpkeep('certificate_not_after_timestamp_seconds')}) - time()` },
     },
   ];
 }
@@ -53,7 +74,7 @@ function requestGraphs(monitored: MonitoredCluster): readonly Panel[] {
       description: 'Of all clients, by method.',
       unit: 'reqps',
       queries: {
-        '{{grpc_method}}': `sum by (grpc_method) (rate(grpc_server_handled_total{job=${job},grpc_type="unary"}[5m])) > 0`,
+        '{{grpc_method}}': `sum by (grpc_method) (rate(grpc_server_handled_total{job=${job},grpc_type="unary"}[5m])) > 0 or on () vector(0)`,
       },
     },
     {
@@ -61,7 +82,7 @@ function requestGraphs(monitored: MonitoredCluster): readonly Panel[] {
       description: 'By reason. PermissionDenied and Unauthenticated are mistakes of clients; Unavailable is not.',
       unit: 'reqps',
       queries: {
-        '{{grpc_code}}': `sum by (grpc_code) (rate(grpc_server_handled_total{job=${job},grpc_code!="OK"}[5m])) > 0`,
+        '{{grpc_code}}': `sum by (grpc_code) (rate(grpc_server_handled_total{job=${job},grpc_code!="OK"}[5m])) > 0 or on () vector(0)`,
       },
     },
     {
@@ -138,7 +159,7 @@ interface Row {
 }
 
 const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): readonly object[] =>
-  panels.map(({ title, description, unit, showsName, queries }, at) => ({
+  panels.map(({ title, description, unit, showsName, thresholds, queries }, at) => ({
     type,
     title,
     description,
@@ -149,7 +170,7 @@ const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): 
       w: pageWidth / perLine,
       h: height,
     },
-    fieldConfig: { defaults: { unit, ...(type === 'timeseries' && { min: 0 }) }, overrides: [] },
+    fieldConfig: { defaults: { unit, ...(type === 'timeseries' && { min: 0 }), ...(thresholds && { thresholds: { mode: 'absolute', steps: thresholds } }) }, overrides: [] },
     ...(type === 'stat' && {
       options: { reduceOptions: { calcs: ['lastNotNull'] }, textMode: showsName === true ? 'name' : 'value' },
     }),

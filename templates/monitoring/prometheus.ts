@@ -43,7 +43,7 @@ export interface MonitoredCluster {
   readonly cluster: string;
   /** `target`: HOST:PORT, where it serves metrics over TLS. */
   readonly members: readonly { readonly name: string; readonly target: string }[];
-  /** HOST:PORT of the node exporters on the members' hosts and on the machine with DIR. */
+  /** HOST:PORT of the node exporters on the members' hosts, and on the machine with DIR if that runs the upkeep. */
   readonly nodes: readonly string[];
   /** The folder of the cluster, absolute. */
   readonly dir: string;
@@ -190,6 +190,8 @@ function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const dir = `--dir ${quoteShellIfNeeded(monitored.dir)}`;
   const backupSeconds = 2 * monitored.backupEveryHours * hourSeconds;
   const file = quoteShellIfNeeded(`${metricsFolder}/quorate-${monitored.cluster}.prom`);
+  const checked = `quorate_certificate_check_timestamp_seconds${own}`;
+  const isStale = `time() - ${checked} > ${daySeconds}`;
   return [
     {
       name: 'CertificateEndsSoon',
@@ -229,9 +231,8 @@ function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
       name: 'UpkeepNotWatched',
       severity: 'warning',
       lasts: '1h',
-      when:
-        `absent(quorate_certificate_check_timestamp_seconds${own}) ` +
-        `or time() - quorate_certificate_check_timestamp_seconds${own} > ${daySeconds}`,
+      // With upkeep on the hosts, the machine with DIR is optional.
+      when: monitored.hostUpkeepUnit === undefined ? `absent(${checked}) or ${isStale}` : isStale,
       summary: 'there are no recent metrics of certificates and backups',
       runbook: plain(`quorate cert renew --check --metrics-file ${file} ${dir} # every hour, from cron`),
     },
@@ -252,6 +253,15 @@ function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
       when: `time() - max(quorate_host_backup_timestamp_seconds${hosts}) > ${2 * backupEveryHours * hourSeconds}`,
       summary: `no host has saved a backup in the last ${2 * backupEveryHours} hours`,
       runbook,
+    },
+    {
+      name: 'HostUpkeepNotWatched',
+      severity: 'warning',
+      // The hosts write their metrics every hour, with a random delay.
+      lasts: '90m',
+      when: `absent(quorate_host_upkeep_errors${hosts})`,
+      summary: 'no host exports metrics of certificates and backups',
+      runbook: `on the hosts: have the node exporter read ${metricsFolder}, then systemctl start ${hostUpkeepUnit}`,
     },
     {
       name: 'HostUpkeepFails',

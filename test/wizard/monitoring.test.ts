@@ -91,6 +91,7 @@ const healthy: Series = {
   [ofUpkeep('certificate_not_after_timestamp_seconds', ',name="app"')]: -daysAgo(90),
   [ofUpkeep('backup_timestamp_seconds')]: 0,
   [ofUpkeep('upkeep_late_tasks')]: 0,
+  [ofHost('upkeep_errors')]: 0,
 };
 
 /** What differs from a healthy cluster, and the alerts that fire after two hours of it. */
@@ -115,7 +116,8 @@ const cases: readonly (readonly [changes: Series, alerts: readonly string[]])[] 
   [{ [ofHost('backup_timestamp_seconds')]: daysAgo(2), [ofHost('backup_timestamp_seconds', 'm2')]: 0 }, []],
   [{ [ofHost('upkeep_errors')]: 1 }, ['HostUpkeepFails']],
   [{ [checked]: daysAgo(1) }, ['UpkeepNotWatched']],
-  [{ [checked]: '_x120' }, ['UpkeepNotWatched']],
+  [{ [checked]: '_x120' }, []],
+  [{ [ofHost('upkeep_errors')]: '_x120' }, ['HostUpkeepNotWatched']],
 ];
 
 const constant = (value: number | string): string => (typeof value === 'string' ? value : `${value}+0x120`);
@@ -137,7 +139,7 @@ const promtoolCase = ([changes, alerts]: (typeof cases)[number]): object => ({
 
 judge('promtool').test('each alert fires when it should, and none for a healthy cluster', async (t) => {
   const folder = temporaryFolder(t);
-  const judged = async (accessEnds: number, tests: readonly object[]): Promise<void> => {
+  const judged = async (accessEnds: number, tests: readonly object[], onHosts = true): Promise<void> => {
     const rules = alertRules({
       cluster: 'demo',
       dir,
@@ -145,7 +147,7 @@ judge('promtool').test('each alert fires when it should, and none for a healthy 
       backupEveryHours: 24,
       nodes: ['m1:9100'],
       portal: { url: 'https://m1:8443', usesClusterCa: true, start: 'quorate deploy' },
-      hostUpkeepUnit: 'quorate-upkeep',
+      ...(onHosts && { hostUpkeepUnit: 'quorate-upkeep' }),
       members: ['m1', 'm2', 'm3'].map((name) => ({ name, target: `${name}:2379` })),
       accessEnds: new Date(accessEnds * 1000),
     });
@@ -172,6 +174,7 @@ judge('promtool').test('each alert fires when it should, and none for a healthy 
     ],
   };
   await judged(-daysAgo(31), [...cases.map(promtoolCase), { ...late, alert_rule_test: [shown] }]);
+  await judged(-daysAgo(31), [promtoolCase([{ [checked]: '_x120' }, ['UpkeepNotWatched']])], false);
   await judged(-daysAgo(29), [promtoolCase([{}, ['PrometheusCertificateEndsSoon']])]);
 });
 
@@ -239,7 +242,9 @@ for (const engine of ['included', 'etcd'] as const) {
           await client.put('/app/hello', 'world');
           await t.throwsAsync(client.auth.userGet('nobody'));
           const { result = [] } = (await prometheus(`query?query=${encodeURIComponent(expr)}`)) ?? {};
-          return result.length > 0 ? true : delay(300);
+          // Requests are being made, so the series without labels that stands for none does not count.
+          const isFallback = expr.endsWith('vector(0)') && Object.keys(result[0]?.metric ?? {}).length === 0;
+          return result.length > 0 && !isFallback ? true : delay(300);
         });
 
       const alerts = async (): Promise<string[]> =>
