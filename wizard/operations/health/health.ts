@@ -54,6 +54,8 @@ export interface Health {
   readonly overdueTasks: readonly string[];
   /** ISO 8601. */
   readonly lastBackup: string | undefined;
+  /** In ms since 1970: the latest one on this machine. */
+  readonly lastLocalBackup: number | undefined;
   /** Of the key that signs the shared copies of DIR. */
   readonly fingerprint: string | undefined;
   /** Set if another administrator has a newer copy of DIR. */

@@ -71,6 +71,7 @@ export async function observeHealth(given: Workspace, depth: HealthDepth): Promi
     rotation: { stage: await readRotationStage(dir), replacesKeys: await rotationReplacesKeys(dir) },
     overdueTasks: await overdueTasks(plan, dir, now()),
     lastBackup: await findLastBackup(workspace, ifReadable(cluster)?.report),
+    lastLocalBackup: (await savedBackups(plan, dir, now()))[0]?.savedAt,
     fingerprint: await signingKeyFingerprint(dir),
     outdated,
     examination,

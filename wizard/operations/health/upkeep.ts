@@ -1,17 +1,41 @@
 // Backups and other upkeep that fail, or no longer run. Pure.
 
-import { type DoctorFinding, doctorWarningFinding } from '../../doctor/finding.js';
+import { basename } from 'node:path';
+import { type DoctorFinding, doctorInfoFinding, doctorWarningFinding } from '../../doctor/finding.js';
+import { command } from '../../errors/hints.js';
 import { backupSettings } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { escapeInvisible, pluralize } from '../../text/shown.js';
+import { upkeepFiles } from '../../workspace/layout.js';
 import { type Health, ifReadable } from './health.js';
-import type { StatusReport } from './report.js';
+import type { CertificateReport, StatusReport } from './report.js';
 
 const hourMs = 3_600_000;
 
+/** The timer runs every hour. */
+const firstBackupWithinMs = 4 * hourMs;
+
+/** A host gets its `admin` certificate together with its timer. */
+const isFirstBackupLate = (certificates: readonly CertificateReport[], now: Date): boolean =>
+  certificates.some(
+    ({ path, notBefore }) =>
+      basename(path) === upkeepFiles.certificate &&
+      notBefore !== undefined &&
+      now.getTime() - Date.parse(notBefore) > firstBackupWithinMs,
+  );
+
+/** A folder that the plan names may be on another machine. */
+function offSiteProblems({ plan, lastLocalBackup = 0 }: Health, now: Date): DoctorFinding[] {
+  const backups = backupSettings(plan);
+  const hasLocalCopy = now.getTime() - lastLocalBackup < 2 * backups.everyHours * hourMs;
+  if (hasLocalCopy || backups.command !== undefined || backups.hostFolder !== undefined) return [];
+  const hint = `set upkeep.backups.command in the plan, or save one on this machine: ${command('upkeep')}`;
+  return [doctorInfoFinding('backups-on-hosts-only', 'backups', 'no backup leaves the hosts', hint)];
+}
+
 /** @param prefix of the systemd units on the hosts */
 export function hostUpkeepProblems(
-  { hostUpkeep }: StatusReport,
+  { hostUpkeep, certificates }: StatusReport,
   everyHours: number,
   prefix: string,
   now: Date,
@@ -22,17 +46,25 @@ export function hostUpkeepProblems(
   const found = failures.map(({ member, error }) =>
     doctorWarningFinding('upkeep-late', member, `upkeep on its host: ${escapeInvisible(error)}`, hint),
   );
-  if (lastBackup === undefined) return found;
+  if (lastBackup === undefined)
+    return isFirstBackupLate(certificates, now)
+      ? [doctorWarningFinding('upkeep-late', 'the hosts', 'no backup has been saved yet', hint), ...found]
+      : found;
   const hours = Math.floor((now.getTime() - Date.parse(lastBackup)) / hourMs);
   if (hours < 2 * everyHours) return found;
   const what = `the last good backup is ${pluralize(hours, 'hour')} old`;
   return [doctorWarningFinding('upkeep-late', 'the hosts', what, hint), ...found];
 }
 
-export function upkeepProblems({ plan, cluster, overdueTasks }: Health, now: Date): DoctorFinding[] {
+export function upkeepProblems(health: Health, now: Date): DoctorFinding[] {
+  const { plan, cluster, overdueTasks } = health;
   const hint = [{ command: ['upkeep'] }, { text: 'to schedule it', command: ['upkeep', '--install'] }];
   const found = overdueTasks.map((late) => doctorWarningFinding('upkeep-late', 'upkeep', late, hint));
   const report = ifReadable(cluster)?.report;
   if (report?.hostUpkeep === undefined) return found;
-  return [...found, ...hostUpkeepProblems(report, backupSettings(plan).everyHours, commonLayout(plan).prefix, now)];
+  return [
+    ...found,
+    ...hostUpkeepProblems(report, backupSettings(plan).everyHours, commonLayout(plan).prefix, now),
+    ...offSiteProblems(health, now),
+  ];
 }
