@@ -59,9 +59,15 @@ upkeep: { backups: { encrypt: true, command: 'cat >${dir}-remote/{name}' } }
   const value = randomBytes(valueBytes);
   try {
     for (let count = 0; count < valueCount; count += 1) await client.put(`/large/${count}`, value);
+    for (let count = 0; count < valueCount; count += 1) await client.put(`/small/${count}`, value.subarray(0, 1000));
   } finally {
     client.close();
   }
+}
+
+async function undoDeletion(dir: string): Promise<Round> {
+  await run(process.execPath, [quorate, 'kv', 'del', '/small/', '--prefix', '--as', 'root', '--dir', dir]);
+  return sampled(dir, ['snapshot', 'restore', join(dir, 'backup.db'), '--prefix', '/small/', '--yes']);
 }
 
 /** Saves and restores a store of 1 GB on one member, and samples the memory of the commands. */
@@ -77,6 +83,7 @@ export async function measureBackup(folder: string): Promise<Section> {
     return sectionOf(
       await measure(subjects, 1, {
         'snapshot save': ({ dir }) => sampled(dir, ['snapshot', 'save', join(dir, 'backup.db')]),
+        'snapshot restore --prefix, 1,000 keys': ({ dir }) => undoDeletion(dir),
         'upkeep, with an encrypted copy': ({ dir }) => sampled(dir, ['upkeep']),
         'snapshot restore': ({ dir }) => withoutData(dir, ['snapshot', 'restore', join(dir, 'backup.db')]),
         'recover from the encrypted copy': ({ dir }) =>

@@ -9,6 +9,7 @@ export {
   snapshotStatus,
   summarizeSnapshot,
 } from './maintenance/index.js';
+export { listSnapshotKeys, readSnapshotEntries, type SnapshotEntry, type SnapshotKey } from './maintenance/snapshot-keys.js';
 export { readSnapshotMembers, type SnapshotMember } from './maintenance/snapshot-members.js';
 export {
   type LastEntry,

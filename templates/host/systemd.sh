@@ -15,6 +15,7 @@ previous=/opt/$unit/.previous
 . ./data.sh
 . ./owner.sh
 . ./dir-copy.sh
+. ./backups.sh
 . ./take-over.sh
 
 runtime_tools() { echo install systemd-sysusers; }

@@ -44,3 +44,6 @@ export function hostUpkeepSettings(plan: Plan): HostUpkeepSettings {
     metricsFile: `${prefix}-host.prom`,
   };
 }
+
+/** A section of the state of a host's upkeep: the revision of each backup, by file name. */
+export const backupRevisionsSchema = z.record(z.string(), z.number());

@@ -4,6 +4,7 @@ import type { Member, Plan } from '../plan/plan.js';
 import type { DirCopyHeader } from '../workspace/dir-copy.js';
 import type { Session } from '../workspace/session.js';
 import type { RolloutDriver, RolloutRequest } from './driver.js';
+import type { HostDisks } from './host-disks.js';
 import type { HostLayout } from './host-layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
@@ -142,6 +143,8 @@ export interface MemberDriver {
   openRollout(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
   /** Absent if members have no hosts that Quorate reaches. */
   openSharedHosts?(session: Session): Promise<SharedHosts>;
+  /** Undefined unless Quorate has installed the members over SSH. */
+  openHostDisks?(session: Session): Promise<HostDisks | undefined>;
   /** The last lines of a member's log. Absent if something else starts the members. */
   readLog?(session: Session, member: Member, lines: number): Promise<string>;
   /** The members that are known to have no process, without asking any. */

@@ -31,6 +31,23 @@ export const maintenanceOperations = {
     run: (world) => world.saveSnapshot(),
   },
 
+  /** A client deletes all its keys, and the administrator puts them back. The invariants check that none is missing. */
+  undelete: {
+    weight: 2,
+    duringOutage: 'takes-effect',
+    choices: (model) => when(model.version !== 'released'),
+    next: unchanged,
+    async run(world) {
+      const file = join(world.folder, 'before-deletion.db');
+      await world.askAsRoot('honesty', ['put', '/app/undeleted', '1']);
+      await world.operator.complete(['snapshot', 'save', file, '--force']);
+      await world.askAsRoot('honesty', ['del', '--prefix', '/app/']);
+      await world.operator.complete(['snapshot', 'restore', file, '--prefix', '/app/', '--yes']);
+      const [deleted] = await world.askAsRoot('honesty', ['del', '/app/undeleted']);
+      if (deleted !== '1') throw new Violation('honesty', 'snapshot restore --prefix has not restored a key');
+    },
+  },
+
   /** Changes a setting of all members. */
   configure: {
     weight: 2,

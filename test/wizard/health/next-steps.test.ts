@@ -39,6 +39,7 @@ const settled: Health = {
   rotation: { stage: 'none', replacesKeys: false },
   overdueTasks: [],
   lastBackup: undefined,
+  lastLocalBackup: undefined,
   fingerprint: undefined,
   outdated: undefined,
   examination: [],

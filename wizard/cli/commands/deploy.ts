@@ -12,8 +12,10 @@ import {
   writeInstallers,
 } from '../../operations/deploy/deploy.js';
 import type { Member } from '../../plan/plan.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
+import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import { pluralize } from '../../text/shown.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
@@ -105,6 +107,9 @@ async function remove(
   terminal.done(`removed ${names} from ${pluralize(members.length, 'host')}`);
   const folders = new Set(members.map(workspace.runtime.layout.hostLayout().dataFolder));
   terminal.say(hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`);
+  if (!hasHostUpkeep(workspace.plan)) return;
+  const { folder } = hostUpkeepSettings(workspace.plan).backups;
+  terminal.say(`the hosts' backups of the whole store are still in ${folder}, and are not encrypted`);
 }
 
 /** `--script` */

@@ -72,6 +72,7 @@ const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>
   'role revoke': async () => (await import('./role/roles.js')).roleRevokeCommand,
   'role remove': async () => (await import('./role/roles.js')).roleRemoveCommand,
   'snapshot save': async () => (await import('./snapshot/save.js')).snapshotSaveCommand,
+  'snapshot list': async () => (await import('./snapshot/list.js')).snapshotListCommand,
   'snapshot status': async () => (await import('./snapshot/save.js')).snapshotStatusCommand,
   'snapshot restore': async () => (await import('./snapshot/restore.js')).snapshotRestoreCommand,
   'user add': async () => (await import('./user/add.js')).userAddCommand,

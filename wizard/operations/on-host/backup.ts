@@ -2,10 +2,12 @@
 
 import assert from 'node:assert';
 import { statfs } from 'node:fs/promises';
+import { basename } from 'node:path';
 import * as z from 'zod';
 import { type EtcdClient, formatHexId, type MemberStatus } from '#cluster';
-import { ensureFolder } from '#pki';
+import { ensureFolder, listFolder } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { backupRevisionsSchema } from '../../runtime/host-upkeep.js';
 import { nextBackupStamp, readBackupStamp, writeBackupStamp } from '../../store/backup-stamp.js';
 import { formatMegabytes } from '../../text/shown.js';
 import { StateSection } from '../../workspace/state.js';
@@ -31,6 +33,18 @@ async function requireSpace({ backups }: BackupContext, { dbSize }: MemberStatus
   throw new WizardError('files-refused', what, {
     hint: 'free some space, or set upkeep.backups.hostFolder or keep in the plan',
   });
+}
+
+const backupRevisions = new StateSection('backupRevisions', backupRevisionsSchema);
+
+/** Records the revision, so that listing the backups does not have to read them. */
+async function saveAndRecord(site: BackupContext, client: EtcdClient): Promise<void> {
+  const { path, revision } = await saveAndPruneBackups(site, client);
+  const names = await listFolder(site.backups.folder);
+  await backupRevisions.update(site.dir, (before = {}) => ({
+    ...Object.fromEntries(Object.entries(before).filter(([name]) => names.includes(name))),
+    [basename(path)]: revision,
+  }));
 }
 
 /** Does nothing unless a backup is due. @param elsewhere when another host saved its last backup */
@@ -66,7 +80,7 @@ export async function backUpOnHost(
       await writeBackupStamp(client, cluster, stamp, signal).catch(({ message }: Error) =>
         did(`warning: the cluster ID and time were not recorded for this backup: ${message}`),
       );
-    await saveAndPruneBackups(site, client);
+    await saveAndRecord(site, client);
   }
   const [latest] = await usableBackups(site);
   assert(latest, 'a backup was saved');

@@ -1,6 +1,7 @@
 // The upkeep that a timer runs on each member's host. Only the leader's host maintains the store, so runs never overlap
 // and any host may be down.
 
+import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { Gauge, Registry } from 'prom-client';
@@ -20,6 +21,7 @@ import { enforceEndDates } from '../../access/end-dates.js';
 import { otherEndpoints } from '../../doctor/members.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors/errors.js';
+import { describeLowDisk, lowDiskBytes } from '../../runtime/host-disks.js';
 import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { defragmentSequentially, isLeader, respondingMembers } from '../../store/maintenance.js';
 import { lastBackupTime, readUpkeepReports, type UpkeepReport, writeUpkeepReport } from '../../store/upkeep-reports.js';
@@ -104,6 +106,7 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   for (const [name, path] of Object.entries(certificatePaths(installation)))
     certificates.set(name, await readCertificate(path));
   await attempt(checkExpiry(certificates, now()));
+  await attempt(checkFreeSpace(installation.dataFolder));
 
   const tls = await readClientFiles(installation.client ?? {});
   const connect = (endpoints: string[]): EtcdClient => EtcdClient.connect({ endpoints, tls });
@@ -144,6 +147,12 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
     client.close();
   }
   return errors.length === 0;
+}
+
+async function checkFreeSpace(folder: string): Promise<void> {
+  const { bavail, bsize } = await statfs(folder);
+  if (bavail * bsize >= lowDiskBytes) return;
+  throw new WizardError('files-refused', describeLowDisk(bavail * bsize), { hint: `free some space in ${folder}` });
 }
 
 /** Reports expiring certificates, which upkeep on the machine with DIR should have renewed long before. */

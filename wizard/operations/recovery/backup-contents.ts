@@ -53,11 +53,17 @@ export async function readBackup(
         ],
       },
     );
-  const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(plainName(path)) && snapshotTime(name, plainName(path)) === undefined;
-  const hasOwnKeys = [...values.keys()].some((key) => key.startsWith(clusterUpkeepPrefix(name)));
-  if (hasOtherName || (values.size > 0 && !hasOwnKeys))
+  if (isOfOtherCluster(name, path, values))
     throw new WizardError('files-refused', `${path} is a backup of a cluster other than ${name}`, {
       hint: [{ text: 'to use it anyway', command: ['snapshot', 'restore', 'FILE'] }],
     });
   return { snapshot, revision, stamp: parseBackupStamp(values.get(backupStampKey(name))) };
+}
+
+/** Judges by the file's name, and by the hosts' reports in it. @param records its keys below `upkeepPrefix` */
+export function isOfOtherCluster(cluster: string, path: string, records: ReadonlyMap<string, string>): boolean {
+  const name = plainName(path);
+  const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(name) && snapshotTime(cluster, name) === undefined;
+  const hasOwnKeys = [...records.keys()].some((key) => key.startsWith(clusterUpkeepPrefix(cluster)));
+  return hasOtherName || (records.size > 0 && !hasOwnKeys);
 }

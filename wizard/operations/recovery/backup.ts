@@ -9,12 +9,22 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
 import type { AgeIdentity } from '../../packaging/age.js';
+import { backupFolder } from '../../store/backup-files.js';
 import { snapshotTime } from '../../store/snapshot-save.js';
+import { isInFuture } from '../../system/future.js';
 import { pluralize } from '../../text/shown.js';
 import { readRestoreHistory } from '../../workspace/restore-history.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { type BackupFacts, type PassOverReason, selectBackup } from './backup-choice.js';
 import { decryptedPath, plainName, readBackup } from './backup-contents.js';
+import {
+  fetchBackup,
+  latestFirst,
+  listHostBackups,
+  locateBackup,
+  parseHostPath,
+  removeFetchedBackups,
+} from './backup-locations.js';
 
 export interface VerifiedBackup {
   readonly path: string;
@@ -35,7 +45,10 @@ const reasons: Readonly<Record<PassOverReason, string>> = {
   'future-date': 'it is dated in the future, and has older data',
 };
 
-export const removeDecryptedBackup = (dir: string): Promise<void> => rm(decryptedPath(dir), { force: true });
+export async function removeBackupCopies(dir: string): Promise<void> {
+  await rm(decryptedPath(dir), { force: true });
+  await removeFetchedBackups(dir);
+}
 
 const describe = ({ path, revision }: BackupFacts): string => `${basename(path)} (revision ${revision})`;
 
@@ -82,8 +95,9 @@ async function readOlderBackups(
     }
     progress(`comparing ${basename(file.path)}`);
     try {
-      bytes += (await stat(file.path)).size;
-      found.push({ ...file, ...(await readBackup(workspace, file.path, identity)) });
+      const local = await fetchBackup(workspace, file.path);
+      bytes += (await stat(local)).size;
+      found.push({ ...file, ...(await readBackup(workspace, local, identity)) });
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof Error && 'code' in error)) throw error;
@@ -93,16 +107,32 @@ async function readOlderBackups(
   return found;
 }
 
-async function chooseInFolder(
+/**
+ * Each one has to be downloaded, so this takes only the latest of each host, and those that a wrong clock may have put
+ * before it. A member's data goes back only through a restore, which makes its earlier backups obsolete.
+ */
+async function listHostCandidates(workspace: Workspace): Promise<readonly BackupFile[]> {
+  const { backups, unreachable } = await listHostBackups(workspace);
+  for (const { member, reason } of unreachable)
+    workspace.report.warn(`the host of ${member} may have a more recent backup: ${reason}`);
+  const past = backups.filter(({ savedAt }) => !isInFuture(savedAt, workspace.now()));
+  return backups.filter(
+    (backup) => !past.some(({ member, savedAt }) => member === backup.member && savedAt > backup.savedAt),
+  );
+}
+
+async function chooseMostRecent(
   workspace: Workspace,
   folder: string,
+  onHosts: readonly BackupFile[],
   identity: AgeIdentity | undefined,
 ): Promise<string> {
   const { plan, dir, now, say } = workspace;
-  const [latest, ...older] = await listBackups(folder, plan.cluster.name);
+  const [latest, ...older] = latestFirst([...(await listBackups(folder, plan.cluster.name)), ...onHosts]);
   if (latest === undefined) throw noBackup(workspace, folder);
   if (older.length === 0) return latest.path;
-  const contents = await readBackup(workspace, latest.path, identity).catch((error: unknown) =>
+  const local = await fetchBackup(workspace, latest.path);
+  const contents = await readBackup(workspace, local, identity).catch((error: unknown) =>
     rejectBackup(
       workspace,
       latest.path,
@@ -124,20 +154,33 @@ async function chooseInFolder(
   return choice.backup.path;
 }
 
+async function findPath(
+  workspace: Workspace,
+  typed: string | undefined,
+  identity: AgeIdentity | undefined,
+): Promise<string> {
+  const { plan, dir } = workspace;
+  if (typed === undefined)
+    return chooseMostRecent(workspace, backupFolder(plan, dir), await listHostCandidates(workspace), identity);
+  const place = await locateBackup(workspace, typed);
+  if (parseHostPath(plan, place) !== undefined) return place;
+  if (!(await pathExists(place))) throw noBackup(workspace, place);
+  return (await isFolder(place)) ? chooseMostRecent(workspace, place, [], identity) : place;
+}
+
 /**
  * @param place a backup, or a folder from which the backup with the most recent data is chosen. If the one with the
- * latest name can't be read, the operator has to name another
+ * latest name can't be read, the operator has to name another. By default, the plan's backup folder and the hosts
  * @throws WizardError `files-refused`, `usage`
  */
 export async function chooseBackup(
   workspace: Workspace,
-  place: string,
+  place: string | undefined,
   identity: AgeIdentity | undefined,
 ): Promise<VerifiedBackup> {
-  if (!(await pathExists(place))) throw noBackup(workspace, place);
-  const path = (await isFolder(place)) ? await chooseInFolder(workspace, place, identity) : place;
+  const path = await findPath(workspace, place, identity);
   try {
-    const { snapshot, revision } = await readBackup(workspace, path, identity);
+    const { snapshot, revision } = await readBackup(workspace, await fetchBackup(workspace, path), identity);
     const { keys } = await snapshotStatus(snapshot, { signal: workspace.signal });
     return { path, snapshot, revision, keys };
   } catch (error) {

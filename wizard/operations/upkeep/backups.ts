@@ -27,8 +27,11 @@ export interface BackupContext extends Pick<UpkeepJob, 'did'>, Pick<UpkeepJob['c
 export const usableBackups = async ({ backups, cluster, now }: BackupContext) =>
   (await listBackupsIn(backups.folder, cluster)).filter(({ savedAt }) => !isInFuture(savedAt, now()));
 
-/** Saves and verifies a snapshot, and only then removes the oldest ones. @returns its path */
-export async function saveAndPruneBackups(site: BackupContext, client: EtcdClient): Promise<string> {
+/** Saves and verifies a snapshot, and only then removes the oldest ones. */
+export async function saveAndPruneBackups(
+  site: BackupContext,
+  client: EtcdClient,
+): Promise<{ path: string; revision: number }> {
   const { backups, cluster, signal, now, did } = site;
   const path = join(backups.folder, snapshotName(cluster, now()));
   if (backups.createsFolder) await ensureFolder(backups.folder);
@@ -40,7 +43,7 @@ export async function saveAndPruneBackups(site: BackupContext, client: EtcdClien
   const surplus = (await usableBackups(site)).filter((each) => each.path !== path).slice(backups.keep - 1);
   for (const each of surplus) await rm(each.path, { force: true });
   if (surplus.length > 0) did(`removed ${pluralize(surplus.length, 'older backup')}`);
-  return path;
+  return { path, revision: status.revision };
 }
 
 function offSiteOf({ backups, dir, signal }: BackupContext): OffSiteCopyOptions | undefined {
@@ -88,7 +91,7 @@ export const backupTask: UpkeepTask = async ({ context, plan, did, hasFailed }) 
   const [latest] = await usableBackups(site);
   // Half the interval, so that neither the timer's random delay nor a manual backup causes a skipped backup.
   if (latest === undefined || now().getTime() - latest.savedAt >= (everyHours / 2) * hourMs)
-    await uploadBackup(site, await withRootClient(plan, dir, (client) => saveAndPruneBackups(site, client)));
+    await uploadBackup(site, (await withRootClient(plan, dir, (client) => saveAndPruneBackups(site, client))).path);
   // Retry only the upload: more snapshots would rotate out good backups.
   else if (hasFailed) await uploadBackup(site, latest.path);
   await uploadDirCopy(site, localCopyPath(backups.folder, site.cluster));

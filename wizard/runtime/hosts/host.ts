@@ -47,6 +47,7 @@ type ScriptAction =
   | 'patch_log'
   | 'set_initial_cluster'
   | 'free_kilobytes'
+  | 'list_backups'
   | 'archive_data'
   | 'receive_data'
   | 'use_data'
@@ -87,9 +88,13 @@ export class Host {
   }
 
   /** Runs an action whose output is a file. */
-  async download(action: 'send_data', output: NonNullable<RunOptions['output']>): Promise<void> {
+  async download(
+    action: 'send_data' | 'send_backup',
+    output: NonNullable<RunOptions['output']>,
+    args: readonly string[] = [],
+  ): Promise<void> {
     const options = { signal: this.#signal, output, timeoutMs: uploadTimeoutMs };
-    await this.connection.run(this.#script, [...this.#args, action], options);
+    await this.connection.run(this.#script, [...this.#args, action, ...args], options);
   }
 
   /** Runs an action that verifies its input by the SHA-256 in its first argument. */

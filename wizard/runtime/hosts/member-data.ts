@@ -30,9 +30,12 @@ async function classify({ dir, layout }: HostContext, { host, facts }: HostWithF
   };
 }
 
+export const readFreeBytes = async (host: Host): Promise<number> =>
+  1024 * Number.parseInt(await host.run('free_kilobytes'), 10);
+
 export async function inspectHostData(context: HostContext, target: HostWithFacts): Promise<DataFacts> {
   const { host } = target;
-  const freeBytes = 1024 * Number.parseInt(await host.run('free_kilobytes'), 10);
+  const freeBytes = await readFreeBytes(host);
   return withFreeSpace(await classify(context, target), context.layout.dataFolder(host.member), freeBytes);
 }
 

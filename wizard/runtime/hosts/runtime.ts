@@ -6,7 +6,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
-import { isFilesOnly, type Plan } from '../../plan/plan.js';
+import { hasHostUpkeep, isFilesOnly, type Plan } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { crlFileName, membersFolder, memberTree } from '../../workspace/layout.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
@@ -85,6 +85,10 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     return new HostDriver({ ...session, plan, layout }, request);
   },
   openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
+  async openHostDisks(session) {
+    if (!(await isDeployed(session.dir))) return undefined;
+    return (await import('./disks.js')).hostDisks({ ...session, plan, layout });
+  },
   readLog: async (session, member, lines) =>
     (await import('./member-data.js')).readHostLog({ ...session, plan, layout }, member, lines),
   stoppedMembers: async () => [],
@@ -124,7 +128,7 @@ export function hostRuntime(
     layout: {
       servesKubernetes,
       sharesAddresses: false,
-      machines: [...plan.members.map(({ host }) => host), hostname()],
+      machines: [...plan.members.map(({ host }) => host), ...(hasHostUpkeep(plan) ? [] : [hostname()])],
       hasMemberFiles: true,
       settings: layout.settings,
       files: layout.files,

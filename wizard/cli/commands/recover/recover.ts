@@ -5,14 +5,15 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { printPendingHostChanges, uploadCertificates } from '../../../operations/deliveries/certificates.js';
 import { resumePortal } from '../../../operations/portal/start.js';
-import { chooseBackup, removeDecryptedBackup } from '../../../operations/recovery/backup.js';
+import { chooseBackup, removeBackupCopies } from '../../../operations/recovery/backup.js';
 import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
 import { reconcileUsersAndReport } from '../../../operations/users/reconcile-report.js';
 import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
+import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { backupFolder } from '../../../store/backup-files.js';
 import { verifyWrites } from '../../../store/verify-writes.js';
+import type { Workspace } from '../../../workspace/workspace.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
@@ -38,15 +39,11 @@ export async function recoverCommand(context: Context, given: Options<'recover'>
     restores: given.backup !== undefined,
     async findBackup() {
       const identity = given.identity === undefined ? undefined : await readIdentity(resolve(given.identity));
-      const backup = await chooseBackup(
-        openWorkspace(context, plan),
-        resolve(given.backup ?? backupFolder(plan, dir)),
-        identity,
-      );
+      const backup = await chooseBackup(openWorkspace(context, plan), given.backup, identity);
       return { ...backup, file: backup.snapshot, skipHashCheck: false, bump: undefined };
     },
     onRestored: (result) => sayRevision(terminal, result),
-  }).finally(() => removeDecryptedBackup(dir));
+  }).finally(() => removeBackupCopies(dir));
   if (given.json === true)
     terminal.json({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true });
   return given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done;
@@ -89,9 +86,17 @@ export async function recoverWithReview(
     await reconcileUsersAndReport(agreed, plan);
     await (repairs.length > 0 ? uploadCertificates(agreed, plan) : printPendingHostChanges(context, plan));
   }
+  await warnOfLowDisks(openWorkspace(context, plan));
   terminal.say(`${plan.cluster.name} ${repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`);
   await printAddressChanges(context, before, plan);
   return repairs;
+}
+
+/** etcd serves again for a while after a crash on a full disk, because it frees its spare log file. */
+async function warnOfLowDisks(workspace: Workspace): Promise<void> {
+  const disks = await workspace.runtime.driver.openHostDisks?.(workspace);
+  for (const [member, free] of (await disks?.freeBytes()) ?? [])
+    if (typeof free === 'number' && free < lowDiskBytes) workspace.report.warn(`${member}: ${describeLowDisk(free)}`);
 }
 
 async function printAddressChanges(context: Context, before: Plan, plan: Plan): Promise<void> {

@@ -17,6 +17,14 @@ export const snapshotCommands = {
       'quorate snapshot save /backup/demo.db --force': 'from cron, overwriting the last one',
     },
   }),
+  'snapshot list': defineCommand({
+    summary: "list the backups on this machine and on the members' hosts",
+    options: jsonOption,
+    examples: {
+      'quorate snapshot list': 'exit code 1 if a host could not be asked',
+      'quorate snapshot list --json | jq -r .backups[0].name': 'the latest one',
+    },
+  }),
   'snapshot status': defineCommand({
     summary: 'verify a snapshot of either engine and show what it contains',
     arguments: { '<file>': 'a snapshot, or the db file from the data folder of a stopped etcd' },
@@ -27,9 +35,10 @@ export const snapshotCommands = {
     },
   }),
   'snapshot restore': defineCommand({
-    summary: 'create the data of a new cluster from a snapshot of either engine',
-    arguments: { '<file>': 'the snapshot' },
+    summary: 'restore the whole store or deleted keys from a snapshot of either engine',
+    arguments: { '<file>': 'the snapshot, or a name from snapshot list' },
     options: {
+      '--prefix <prefix>': 'only put the missing keys with this prefix back into the running store',
       '--skip-hash-check': 'accept a db file copied from a data folder, which has no checksum',
       '--bump-revision <n>':
         'raise the revision by n, so that no revision is used twice; by default 1000000000 for Kubernetes data',
@@ -43,11 +52,12 @@ export const snapshotCommands = {
       '--initial-cluster <members>': 'with --data-dir: NAME=URL,… of all members',
       '--initial-cluster-token <token>': 'with --data-dir: the token that the member will be started with',
       '--initial-advertise-peer-urls <urls>': 'with --data-dir: peer URLs of the member',
-      '-y, --yes': "replace the members' data without asking",
+      '-y, --yes': 'restore without asking',
       ...jsonOption,
     },
     examples: {
       'quorate snapshot restore demo.db': "fills data/NAME of the plan's members; then quorate up",
+      'quorate snapshot restore demo.db --prefix /app/': 'undoes a deletion, and keeps all later writes',
       'quorate snapshot restore etcd.db --bump-revision 1000000000 --mark-compacted':
         'for clients whose caches may have seen later revisions',
       'quorate snapshot restore demo.db --data-dir /var/lib/quorate --name m1 --initial-cluster m1=https://a:2380,m2=https://b:2380 --initial-advertise-peer-urls https://a:2380':

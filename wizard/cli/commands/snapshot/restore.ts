@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
@@ -6,6 +7,7 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { applyPlanFiles } from '../../../operations/apply/files.js';
 import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
+import { fetchBackup, locateBackup, removeFetchedBackups } from '../../../operations/recovery/backup-locations.js';
 import {
   type RestoreLayout,
   type RestoreOptions,
@@ -18,13 +20,29 @@ import { engineNames } from '../../../plan/values.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { restoredFolder } from '../../../workspace/layout.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan, readPlan } from '../plan-file.js';
 import { sayRevision } from '../recover/review.js';
+import { restorePrefix } from './restore-prefix.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
+  const restore = (file: string): Promise<ExitCode> =>
+    given.prefix === undefined
+      ? restoreWholeStore(context, { ...given, file })
+      : restorePrefix(context, { ...given, file }, given.prefix);
+  if (given.dataDir !== undefined || existsSync(given.file)) return restore(given.file);
+  const workspace = openWorkspace(context, await readPlan(context));
+  try {
+    return await restore(await fetchBackup(workspace, await locateBackup(workspace, given.file)));
+  } finally {
+    await removeFetchedBackups(context.dir);
+  }
+}
+
+async function restoreWholeStore(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
   const { terminal, dir, signal } = context;
   const options = {
     file: resolve(given.file),

@@ -1,0 +1,69 @@
+// Reads the keys with a prefix from a snapshot, in two passes, so that their values are never in memory together.
+
+import { ClusterError } from '../errors.js';
+import { SnapshotReader } from './snapshot-reader.js';
+import { yieldToEventLoop } from './view.js';
+
+export interface SnapshotKey {
+  /** The position of its last change in the snapshot's history. */
+  readonly position: number;
+  readonly hasLease: boolean;
+}
+
+export interface SnapshotEntry {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+const maxKeys = 1_000_000;
+
+/**
+ * Does not verify the file's checksum.
+ * @returns the keys that exist at the snapshot's revision, as Latin-1 strings
+ * @throws ClusterError snapshot-refused, snapshot-damaged, cancelled
+ */
+export async function listSnapshotKeys(
+  path: string,
+  prefix: Uint8Array,
+  signal: AbortSignal,
+): Promise<Map<string, SnapshotKey>> {
+  const snapshot = SnapshotReader.open(path);
+  const keys = new Map<string, SnapshotKey>();
+  let position = 0;
+  try {
+    await snapshot.scanChanges(({ key, tombstone, lease }) => {
+      position += 1;
+      if (key.length === 0 || Buffer.compare(prefix, key.subarray(0, prefix.length)) !== 0) return;
+      const name = Buffer.from(key).toString('latin1');
+      if (tombstone) keys.delete(name);
+      else keys.set(name, { position, hasLease: lease !== 0n });
+      if (keys.size <= maxKeys) return;
+      throw new ClusterError('snapshot-refused', `${path} has more than ${maxKeys} keys with this prefix`, {
+        hint: 'restore them in parts, with longer prefixes',
+      });
+    }, signal);
+    return keys;
+  } finally {
+    snapshot.close();
+  }
+}
+
+/** Yields batches of about a megabyte at most. @param keys from `listSnapshotKeys` */
+export async function* readSnapshotEntries(
+  path: string,
+  keys: readonly SnapshotKey[],
+  signal: AbortSignal,
+): AsyncGenerator<readonly SnapshotEntry[]> {
+  const wanted = new Set(keys.map(({ position }) => position));
+  const snapshot = SnapshotReader.open(path);
+  let first = 1;
+  try {
+    for (const changes of snapshot.changes()) {
+      yield changes.filter((_, offset) => wanted.has(first + offset));
+      first += changes.length;
+      await yieldToEventLoop(signal);
+    }
+  } finally {
+    snapshot.close();
+  }
+}

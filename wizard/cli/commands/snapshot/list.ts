@@ -1,0 +1,36 @@
+import { basename } from 'node:path';
+import type { ExitCode } from '../../../errors/errors.js';
+import { exitCodes } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
+import { describeLocalBackups, latestFirst, listHostBackups } from '../../../operations/recovery/backup-locations.js';
+import { backupFolder } from '../../../store/backup-files.js';
+import { formatMegabytes } from '../../../text/shown.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+
+export async function snapshotListCommand(context: Context, { json }: Options<'snapshot list'>): Promise<ExitCode> {
+  const { terminal, dir } = context;
+  const plan = await readPlan(context);
+  const workspace = openWorkspace(context, plan);
+  const { backups: onHosts, unreachable } = await listHostBackups(workspace);
+  const backups = latestFirst([...(await describeLocalBackups(workspace)), ...onHosts]);
+  const entries = backups.map((backup) => ({
+    ...backup,
+    name: basename(backup.path),
+    savedAt: new Date(backup.savedAt).toISOString(),
+  }));
+  const rows = entries.map(({ name, savedAt, revision, bytes, error }) => [
+    name,
+    savedAt.slice(0, 16).replace('T', ' '),
+    error === undefined ? String(revision ?? 'unknown') : 'damaged',
+    formatMegabytes(bytes),
+  ]);
+  if (json === true) terminal.json({ backups: entries, unreachable });
+  else if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);
+  else terminal.say(`found no backup in ${backupFolder(plan, dir)}; ${command('upkeep')} saves one there`);
+  for (const { error } of backups) if (error !== undefined) terminal.warn(error);
+  for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
+  return unreachable.length > 0 ? exitCodes.failed : exitCodes.done;
+}

@@ -1,0 +1,71 @@
+// `quorate snapshot restore FILE --prefix P`
+
+import { basename, resolve } from 'node:path';
+import type { ExitCode } from '../../../errors/errors.js';
+import { exitCodes } from '../../../errors/errors.js';
+import { usageError } from '../../../errors/usage.js';
+import type { KeyRestorePlan, KeyRestoreRequest } from '../../../operations/recovery/missing-keys.js';
+import { planKeyRestore, restoreKeys } from '../../../operations/recovery/missing-keys.js';
+import { withRootClient } from '../../../store/client.js';
+import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
+import type { Terminal } from '../../terminal.js';
+import type { Context } from '../command.js';
+import { requireConfirmation } from '../confirm.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+
+const wholeStoreOptions = [
+  'bumpRevision',
+  'markCompacted',
+  'keepRevision',
+  'dataDir',
+  'engine',
+  'walDir',
+  'name',
+  'initialCluster',
+  'initialClusterToken',
+  'initialAdvertisePeerUrls',
+] as const;
+
+function sayCounts(
+  terminal: Terminal,
+  { file, prefix }: KeyRestoreRequest,
+  { revision, missing, skipped }: KeyRestorePlan,
+): void {
+  terminal.say(`keys with the prefix ${quoteIfNeeded(prefix)} in ${basename(file)} (revision ${revision}):`);
+  terminal.say(`  ${missing.length} to restore, because the store lacks them`);
+  if (skipped.existing > 0) terminal.say(`  ${skipped.existing} left alone, because they exist`);
+  if (skipped.leased > 0) terminal.say(`  ${skipped.leased} skipped, because they had a lease`);
+  if (skipped.internal > 0) terminal.say(`  ${skipped.internal} skipped, because they are Quorate's own records`);
+}
+
+export async function restorePrefix(
+  context: Context,
+  given: Options<'snapshot restore'>,
+  prefix: string,
+): Promise<ExitCode> {
+  const { terminal, dir } = context;
+  if (wholeStoreOptions.some((name) => given[name] !== undefined))
+    throw usageError('--prefix writes to the running store', 'omit the options for revisions and data folders');
+  const plan = await readPlan(context);
+  const workspace = openWorkspace(context, plan);
+  const request = { file: resolve(given.file), prefix, skipHashCheck: given.skipHashCheck === true };
+  await withRootClient(plan, dir, async (client) => {
+    const planned = await planKeyRestore(workspace, client, request);
+    const { revision, missing, skipped } = planned;
+    sayCounts(terminal, request, planned);
+    if (missing.length > 0) await requireConfirmation(context, given, `Restore ${pluralize(missing.length, 'key')}?`);
+    const restored = missing.length > 0 ? await restoreKeys(workspace, client, request.file, missing) : 0;
+    const recreated = missing.length - restored;
+    if (given.json === true)
+      terminal.json({
+        revision,
+        restoredKeys: restored,
+        skipped: { ...skipped, existing: skipped.existing + recreated },
+      });
+    if (recreated > 0) terminal.say(`${recreated} left alone, because clients have created them meanwhile`);
+    terminal.done(`restored ${pluralize(restored, 'key')}`);
+  });
+  return exitCodes.done;
+}

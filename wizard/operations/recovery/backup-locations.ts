@@ -1,0 +1,119 @@
+// Finds backups on this machine and on the members' hosts. One on a host has the path MEMBER:FILE.
+
+import { rename, rm, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { ClusterError } from '#cluster';
+import { summarizeSnapshot } from '#cluster/snapshots';
+import { ensureFolder, pathExists } from '#pki';
+import { WizardError } from '../../errors/errors.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
+import type { HostDisks } from '../../runtime/host-disks.js';
+import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
+import { backupFolder, listBackupsIn } from '../../store/backup-files.js';
+import { snapshotTime } from '../../store/snapshot-save.js';
+import { runFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+export interface ListedBackup {
+  readonly path: string;
+  /** Absent on this machine. */
+  readonly member?: string;
+  /** In ms since 1970, from its name. */
+  readonly savedAt: number;
+  readonly bytes: number;
+  readonly revision?: number | undefined;
+  /** Why it can't be read. */
+  readonly error?: string;
+}
+
+interface HostBackups {
+  readonly backups: readonly ListedBackup[];
+  readonly unreachable: readonly { readonly member: string; readonly reason: string }[];
+}
+
+export const latestFirst = <Backup extends { readonly savedAt: number }>(backups: readonly Backup[]): Backup[] =>
+  backups.toSorted((a, b) => b.savedAt - a.savedAt);
+
+/** Undefined unless the hosts save backups, and Quorate logs in to them. */
+async function openDisks(workspace: Workspace): Promise<HostDisks | undefined> {
+  return hasHostUpkeep(workspace.plan) ? workspace.runtime.driver.openHostDisks?.(workspace) : undefined;
+}
+
+export async function listHostBackups(workspace: Workspace): Promise<HostBackups> {
+  const { plan } = workspace;
+  if (!hasHostUpkeep(plan)) return { backups: [], unreachable: [] };
+  const disks = await openDisks(workspace);
+  const reason = `Quorate has not installed it over SSH; see ${hostUpkeepSettings(plan).backups.folder} on its host`;
+  if (disks === undefined)
+    return { backups: [], unreachable: plan.members.map(({ name }) => ({ member: name, reason })) };
+  const results = [...(await disks.listBackups())];
+  const backups = results.flatMap(([member, files]) =>
+    files instanceof Error ? [] : files.map(({ name, ...file }) => ({ ...file, member, path: `${member}:${name}` })),
+  );
+  return {
+    backups: latestFirst(backups),
+    unreachable: results.flatMap(([member, files]) =>
+      files instanceof Error ? { member, reason: files.message } : [],
+    ),
+  };
+}
+
+/** Reads and verifies each file in the plan's backup folder. */
+export async function describeLocalBackups({ plan, dir, signal, report }: Workspace): Promise<ListedBackup[]> {
+  const described: ListedBackup[] = [];
+  for (const backup of await listBackupsIn(backupFolder(plan, dir), plan.cluster.name)) {
+    if (Number.isNaN(backup.savedAt)) continue;
+    report.progress(`reading ${basename(backup.path)}`);
+    const bytes = (await stat(backup.path).catch(() => undefined))?.size ?? 0;
+    try {
+      const { revision, hasDigest } = await summarizeSnapshot(backup.path, '', { signal });
+      described.push({ ...backup, bytes, ...(hasDigest ? { revision } : { error: `${backup.path} has no checksum` }) });
+    } catch (error) {
+      if (signal.aborted || !(error instanceof ClusterError)) throw error;
+      described.push({ ...backup, bytes, error: error.message });
+    }
+  }
+  return described;
+}
+
+/** Undefined for a path on this machine. */
+export function parseHostPath({ cluster, members }: Plan, path: string): { member: Member; name: string } | undefined {
+  const member = members.find(({ name }) => path.startsWith(`${name}:`));
+  const name = path.slice(path.indexOf(':') + 1);
+  return member !== undefined && snapshotTime(cluster.name, name) !== undefined ? { member, name } : undefined;
+}
+
+/** The path of what the user has typed: a file or folder, or else a name from `quorate snapshot list`. */
+export async function locateBackup(workspace: Workspace, typed: string): Promise<string> {
+  const { plan, dir } = workspace;
+  if (await pathExists(typed)) return resolve(typed);
+  if (parseHostPath(plan, typed) !== undefined) return typed;
+  if (snapshotTime(plan.cluster.name, typed) === undefined) return resolve(typed);
+  const inFolder = join(backupFolder(plan, dir), typed);
+  if (await pathExists(inFolder)) return inFolder;
+  const { backups } = await listHostBackups(workspace);
+  return backups.find(({ path }) => path.endsWith(`:${typed}`))?.path ?? resolve(typed);
+}
+
+const fetchedFolder = (dir: string): string => join(dir, runFolder, 'fetched');
+
+export const removeFetchedBackups = (dir: string): Promise<void> =>
+  rm(fetchedFolder(dir), { recursive: true, force: true });
+
+/** Downloads a host's backup, once. @returns its path on this machine @throws WizardError `host-failed`, `files-refused` */
+export async function fetchBackup(workspace: Workspace, path: string): Promise<string> {
+  const { plan, dir, report } = workspace;
+  const remote = parseHostPath(plan, path);
+  if (remote === undefined) return path;
+  const file = join(fetchedFolder(dir), remote.member.name, remote.name);
+  if (await pathExists(file)) return file;
+  const disks = await openDisks(workspace);
+  if (disks === undefined)
+    throw new WizardError('files-refused', `${path} can't be downloaded`, { hint: 'copy it to this machine first' });
+  report.progress(`downloading ${path}`);
+  await ensureFolder(dirname(file));
+  await disks.downloadBackup(remote.member, remote.name, `${file}.part`);
+  await rename(`${file}.part`, file);
+  return file;
+}

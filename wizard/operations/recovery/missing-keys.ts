@@ -1,0 +1,113 @@
+// Puts keys from a snapshot back into the running store.
+
+import { basename } from 'node:path';
+import { type EtcdClient, keysWithPrefix, keyToLatin1, putOperation } from '#cluster';
+import {
+  listSnapshotKeys,
+  readSnapshotEntries,
+  readSnapshotRange,
+  type SnapshotEntry,
+  type SnapshotKey,
+} from '#cluster/snapshots';
+import { WizardError } from '../../errors/errors.js';
+import { mapConcurrent } from '../../execution/concurrent.js';
+import { upkeepPrefix } from '../../store/upkeep-reports.js';
+import { pluralize, quoteIfNeeded } from '../../text/shown.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { isOfOtherCluster } from './backup-contents.js';
+
+export interface KeyRestoreRequest {
+  readonly file: string;
+  readonly prefix: string;
+  readonly skipHashCheck: boolean;
+}
+
+export interface KeyRestorePlan {
+  /** Of the snapshot. */
+  readonly revision: number;
+  readonly missing: readonly SnapshotKey[];
+  /** How many keys are left alone, by reason. */
+  readonly skipped: Readonly<Record<'existing' | 'leased' | 'internal', number>>;
+}
+
+/** An old record here could bring back a removed user or a used invitation. */
+const internalPrefix = '/quorate/';
+const keysPerPage = 10_000;
+
+/** @returns its revision */
+async function verifySnapshot(
+  { plan, signal }: Workspace,
+  { file, skipHashCheck }: KeyRestoreRequest,
+): Promise<number> {
+  const { revision, values, hasDigest } = await readSnapshotRange(file, upkeepPrefix, { signal });
+  if (!hasDigest && !skipHashCheck)
+    throw new WizardError('files-refused', `${file} has no checksum at its end, so it may be truncated`, {
+      hint: 'if it is a db file from a data folder, add --skip-hash-check',
+    });
+  if (isOfOtherCluster(plan.cluster.name, file, values))
+    throw new WizardError('files-refused', `${file} is a backup of a cluster other than ${plan.cluster.name}`, {
+      hint: [{ command: ['snapshot', 'list'] }],
+    });
+  return revision;
+}
+
+async function* listStoredKeys(client: EtcdClient, prefix: string, signal: AbortSignal): AsyncGenerator<string> {
+  let range = keysWithPrefix(prefix);
+  for (;;) {
+    const { kvs, more } = await client.range({ ...range, keysOnly: true, limit: keysPerPage }, { signal });
+    for (const { key } of kvs) yield keyToLatin1(key);
+    const last = kvs.at(-1);
+    if (!more || last === undefined) return;
+    range = { ...range, key: Buffer.concat([last.key, Buffer.of(0)]) };
+  }
+}
+
+/** Changes nothing. @throws WizardError `files-refused` · ClusterError */
+export async function planKeyRestore(
+  workspace: Workspace,
+  client: EtcdClient,
+  request: KeyRestoreRequest,
+): Promise<KeyRestorePlan> {
+  const { signal, report } = workspace;
+  const { file, prefix } = request;
+  report.progress('reading the snapshot');
+  const revision = await verifySnapshot(workspace, request);
+  const keys = await listSnapshotKeys(file, Buffer.from(prefix), signal);
+  if (keys.size === 0)
+    throw new WizardError('files-refused', `${basename(file)} has no key that begins with ${quoteIfNeeded(prefix)}`, {
+      hint: [{ text: 'check the prefix, or choose an earlier backup', command: ['snapshot', 'list'] }],
+    });
+  const skipped = { existing: 0, leased: 0, internal: 0 };
+  for await (const name of listStoredKeys(client, prefix, signal)) if (keys.delete(name)) skipped.existing += 1;
+  const missing: SnapshotKey[] = [];
+  for (const [name, key] of keys) {
+    if (name.startsWith(internalPrefix)) skipped.internal += 1;
+    // Without its lease, a lock or a registration would never expire.
+    else if (key.hasLease) skipped.leased += 1;
+    else missing.push(key);
+  }
+  return { revision, missing, skipped };
+}
+
+/** @returns false if a client has created the key meanwhile */
+async function putIfAbsent(client: EtcdClient, { key, value }: SnapshotEntry, signal: AbortSignal): Promise<boolean> {
+  const isAbsent = { key, result: 'equal', against: { target: 'create', number: 0 } } as const;
+  const { succeeded } = await client.txn({ compare: [isAbsent], success: [putOperation(key, value)] }, { signal });
+  return succeeded;
+}
+
+/** Never overwrites a key, so it can be repeated. @returns how many were written @throws ClusterError */
+export async function restoreKeys(
+  { signal, report }: Workspace,
+  client: EtcdClient,
+  file: string,
+  missing: readonly SnapshotKey[],
+): Promise<number> {
+  let restored = 0;
+  for await (const entries of readSnapshotEntries(file, missing, signal)) {
+    const written = await mapConcurrent(entries, (entry) => putIfAbsent(client, entry, signal));
+    restored += written.filter(Boolean).length;
+    report.progress(`restored ${restored} of ${pluralize(missing.length, 'key')}`);
+  }
+  return restored;
+}

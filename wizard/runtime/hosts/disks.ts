@@ -1,0 +1,51 @@
+// The backups and the free space on members' hosts.
+
+import { writeFile } from 'node:fs/promises';
+import * as z from 'zod';
+import { privateMode } from '#pki';
+import { mapConcurrent } from '../../execution/concurrent.js';
+import { snapshotTime } from '../../store/snapshot-save.js';
+import { parseJson } from '../../text/input.js';
+import { stateFile } from '../../workspace/layout.js';
+import type { ByMember, HostBackup, HostDisks } from '../host-disks.js';
+import { backupRevisionsSchema, hostUpkeepSettings } from '../host-upkeep.js';
+import { asHostError, connectAll, connectAllOrThrow } from '../ssh/connect.js';
+import type { HostContext } from './host.js';
+import { Host } from './host.js';
+import { readFreeBytes } from './member-data.js';
+
+async function askAll<Result>(context: HostContext, ask: (host: Host) => Promise<Result>): Promise<ByMember<Result>> {
+  const hosts = context.plan.members.map((member) => new Host(context, member));
+  const failures = await connectAll(hosts, context.signal);
+  const entries = await mapConcurrent(hosts, async (host) => {
+    const result = failures.get(host) ?? (await ask(host).catch(asHostError));
+    return [host.member.name, result] as const;
+  });
+  return new Map(entries);
+}
+
+const hostStateSchema = z.object({ backupRevisions: backupRevisionsSchema });
+
+async function listBackups({ plan }: HostContext, host: Host): Promise<readonly HostBackup[]> {
+  const { backups, stateFolder } = hostUpkeepSettings(plan);
+  const [state, ...files] = (await host.run('list_backups', [backups.folder, `${stateFolder}/${stateFile}`])).split(
+    '\n',
+  );
+  const revisions = parseJson(hostStateSchema, state)?.backupRevisions;
+  return files.flatMap((line) => {
+    const [bytes, name = ''] = line.split('/');
+    const savedAt = snapshotTime(plan.cluster.name, name) ?? Number.NaN;
+    return Number.isNaN(savedAt) ? [] : [{ name, savedAt, bytes: Number(bytes), revision: revisions?.[name] }];
+  });
+}
+
+export const hostDisks = (context: HostContext): HostDisks => ({
+  listBackups: () => askAll(context, (host) => listBackups(context, host)),
+  async downloadBackup(member, name, file) {
+    const host = new Host(context, member);
+    await connectAllOrThrow([host], context.signal);
+    const path = `${hostUpkeepSettings(context.plan).backups.folder}/${name}`;
+    await host.download('send_backup', (chunks) => writeFile(file, chunks, { mode: privateMode }), [path]);
+  },
+  freeBytes: () => askAll(context, readFreeBytes),
+});
