@@ -34,6 +34,19 @@ const shortenLocals = {
     }),
 };
 
+/** Importing node:http evaluates all its exports, and since Node.js 22 its WebSocket loads undici. require() leaves it unloaded. */
+const requireHttp = {
+  name: 'require-http',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
+      kind === 'import-statement' ? { path: 'http', namespace: 'required' } : undefined,
+    );
+    bundler.onLoad({ filter: /^http$/, namespace: 'required' }, () => ({
+      contents: "module.exports = require('node:http');",
+    }));
+  },
+};
+
 const { outputFiles: parts, metafile } = await build({
   entryPoints: {
     process: 'dist/wizard/cli/process.js',
@@ -53,7 +66,7 @@ const { outputFiles: parts, metafile } = await build({
   lineLimit: 500,
   // Every part lists the others that it needs, so their names add up.
   chunkNames: '[hash]',
-  plugins: [shortenLocals],
+  plugins: [shortenLocals, requireHttp],
   // Native, loaded only where the program waits for a person, or not at all.
   external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', 'inquirer', '@grpc/proto-loader'],
   // Bundled CommonJS packages ask for Node's own modules with require().
