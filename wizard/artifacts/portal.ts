@@ -34,6 +34,8 @@ export const oidcCaFiles = ({ signIn, jobs = [] }: PortalSettings): readonly str
 export const portalFallbackName = 'Quorate portal';
 
 const authorityDays = 365;
+/** Safari rejects server certificates that are valid for more than 825 days, also those of a private CA. */
+const maxServerDays = 365;
 
 const ownKeyPair = (keyPair: CopiedKeyPair): Artifact[] => [
   { kind: 'copy', ...keyPair.certificate, title: 'certificate of the portal', keyPair },
@@ -65,7 +67,7 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       commonName: portal.host,
       fallbackCommonName: portalFallbackName,
       names: [portal.host],
-      days: certDays,
+      days: Math.min(certDays, maxServerDays),
     },
   } as const;
   return [
