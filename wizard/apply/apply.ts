@@ -13,6 +13,7 @@ import { resumeHint, WizardError } from '../errors/errors.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import { ignoredModes, ignoresModes } from '../system/file-modes.js';
 import { pluralize } from '../text/shown.js';
 import { recordAdoptedMembers } from '../workspace/adoption.js';
 import { withDirLedgers } from '../workspace/authority.js';
@@ -147,6 +148,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
     const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
     if (warning !== undefined) say(warning);
+    if (createsKeys && ignoresModes(dir)) say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
     for (const phase of Object.values(artifactPhases)) {
       if (phase === artifactPhases.revocations && run.hasNewCrl) {
         const copies = artifacts.filter(

@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { isFolder, modeOf, setMode } from '#pki';
+import { ignoresModes } from '../system/file-modes.js';
 import type { PkiState } from './reference.js';
 import type { ArtifactRunContext } from './run-context.js';
 
@@ -101,7 +102,7 @@ const octal = (mode: number): string => mode.toString(8).padStart(4, '0');
 async function modeChange(dir: string, modes: readonly PathMode[]): Promise<ArtifactChange | undefined> {
   for (const { path, mode, what = 'mode' } of modes) {
     const found = await modeOf(join(dir, path));
-    if (found !== undefined && found !== mode)
+    if (found !== undefined && found !== mode && !ignoresModes(dir))
       return { action: 'restrict', because: `${what} is ${octal(found)} instead of ${octal(mode)}` };
   }
   return undefined;

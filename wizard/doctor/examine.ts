@@ -29,6 +29,7 @@ import {
   staleCaFindings,
   systemdUnitFindings,
   upkeepFindings,
+  withIgnoredModes,
   writablePathFindings,
 } from './files.js';
 import {
@@ -74,7 +75,7 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
     futureBackupFindings(plan, dir, now()),
     adoptedFindings(plan, dir),
   ]);
-  return [...found, ...host.flat()];
+  return withIgnoredModes([...found, ...host.flat()], dir);
 }
 
 /** An adopted DIR has no files of its own yet. */
@@ -91,7 +92,10 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
     upkeepFindings(dir, now()),
     futureBackupFindings(plan, dir, now()),
   ]);
-  return [...found.flat(), doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint())];
+  return [
+    ...withIgnoredModes(found.flat(), dir),
+    doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint()),
+  ];
 }
 
 /** Checks certificates in DIR, those that members present, and the cluster if it runs. */

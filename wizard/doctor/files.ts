@@ -12,11 +12,18 @@ import { unitFolder } from '../runtime/host-layout.js';
 import { probeMemberPorts, probePort } from '../runtime/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { futureBackupHint, futureDatedBackups } from '../store/backup-files.js';
+import { ignoredModes, ignoresModes } from '../system/file-modes.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
 import { readMemberPid } from '../workspace/pid-files.js';
 import { startTimeOf } from '../workspace/process-identity.js';
 import { readUpkeepResults } from '../workspace/upkeep-record.js';
-import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
+import {
+  type DoctorCode,
+  type DoctorFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+} from './finding.js';
 
 /** Checks that the ports of stopped members are free. */
 export async function portFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
@@ -49,6 +56,17 @@ export async function writablePathFindings(dir: string): Promise<DoctorFinding[]
     return [found('writable', path, what, `chmod go-w ${quoteShellIfNeeded(path)}`)];
   });
   return (await Promise.all(looked)).flat();
+}
+
+const modeCodes: readonly DoctorCode[] = ['writable', 'file-writable', 'key-exposed'];
+
+/** Where chmod has no effect, reports that once, instead of every file. */
+export function withIgnoredModes(found: readonly DoctorFinding[], dir: string): readonly DoctorFinding[] {
+  if (!ignoresModes(dir)) return found;
+  return [
+    doctorErrorFinding('writable', dir, ignoredModes.what, ignoredModes.hint),
+    ...found.filter(({ code }) => !modeCodes.includes(code)),
+  ];
 }
 
 const roomMin = 0.05;
