@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { listFolder, peerNameIn } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
+import { isMacos } from '../system/macos.js';
 import type { Engine } from './engine.js';
 import type { EtcdVersion } from './etcd-flags.js';
 import { findIgnoredSettings } from './etcd-settings.js';
@@ -46,7 +47,7 @@ export const etcdEngine: Engine = {
     const file = await findEtcdTool('etcd');
     if (file !== undefined) return { file, args: [], searchPath: [dirname(file)] };
     throw new WizardError('engine-missing', 'the plan says engine: etcd, but there is no etcd in PATH', {
-      hint: `install it (${process.platform === 'darwin' ? 'brew install etcd' : 'Debian: apt install etcd-server'}), or set engine: included in the plan`,
+      hint: `install it (${isMacos() ? 'brew install etcd' : 'Debian: apt install etcd-server'}), or set engine: included in the plan`,
     });
   },
   localVersion: async () => (await installedEtcdVersion())?.join('.'),

@@ -1,14 +1,15 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { hostname } from 'node:os';
+import { hostname, uptime } from 'node:os';
+import { isMacos, readHardwareId, readProcessStatus } from '../system/macos.js';
 
 /** A process, told apart from later ones with the same pid. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** The name of its host when it was recorded. */
   readonly host: string;
-  /** `BOOT:TICK` of its start; empty where there is no /proc. */
+  /** `BOOT:TICK` of its start, or on macOS the time; empty if it is unknown. */
   readonly started: string;
   /** Stays the same when the host is renamed; absent where it is unknown, and in records of earlier versions. */
   readonly machine?: string;
@@ -23,6 +24,7 @@ const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'ut
 
 /** Reads proc(5)'s stat, after the name in parentheses: field 3 is the state, field 22 the tick of the start. */
 function statOf(pid: number): Stat | undefined {
+  if (isMacos()) return readProcessStatus(pid);
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -38,12 +40,10 @@ function statOf(pid: number): Stat | undefined {
  */
 function ownMachine(): string | undefined {
   try {
-    const id = readFileSync('/etc/machine-id', 'utf8').trim();
+    const id = isMacos() ? readHardwareId() : readFileSync('/etc/machine-id', 'utf8').trim();
     if (id === '') return undefined;
-    return createHash('sha256')
-      .update(`quorate ${id} ${readlinkSync('/proc/self/ns/pid')}`)
-      .digest('hex')
-      .slice(0, 16);
+    const namespace = isMacos() ? '' : readlinkSync('/proc/self/ns/pid');
+    return createHash('sha256').update(`quorate ${id} ${namespace}`).digest('hex').slice(0, 16);
   } catch {
     return undefined;
   }
@@ -78,12 +78,15 @@ export async function findProcessesByEnv(name: string, values: readonly string[]
 /** USER_HZ is 100 on all Linux platforms that Node.js supports. */
 const ticksPerSecond = 100;
 
-/** When a process of this machine was started, to about 10 ms; undefined where there is no /proc. */
+/** When a process of this machine was started, to about 10 ms on Linux; undefined if it is unknown. */
 export function startTimeOf(pid: number): Date | undefined {
-  const [, tick] = statOf(pid)?.started.split(':') ?? [];
-  if (tick === undefined) return undefined;
-  const [uptime] = readFileSync('/proc/uptime', 'utf8').split(' ');
-  return new Date(Date.now() - 1000 * (Number(uptime) - Number(tick) / ticksPerSecond));
+  const started = statOf(pid)?.started;
+  if (started === undefined) return undefined;
+  // ps cuts off fractions of a second, so a file written just before the start would seem newer.
+  if (isMacos()) return new Date(Date.parse(started) + 1000);
+  const [, tick] = started.split(':');
+  const [seconds] = readFileSync('/proc/uptime', 'utf8').split(' ');
+  return new Date(Date.now() - 1000 * (Number(seconds) - Number(tick) / ticksPerSecond));
 }
 
 /** Whether it was started on this machine, which may have been renamed since. */
@@ -94,8 +97,10 @@ export const isOnThisMachine = ({ pid, host, started, machine }: ProcessIdentity
 
 /** Whether the machine has rebooted since the process started. */
 export function isFromEarlierBoot(identity: ProcessIdentity): boolean {
+  if (identity.started === '' || !isOnThisMachine(identity)) return false;
+  if (isMacos()) return Date.parse(identity.started) < Date.now() - 1000 * uptime();
   try {
-    return identity.started !== '' && isOnThisMachine(identity) && !identity.started.startsWith(bootId());
+    return !identity.started.startsWith(bootId());
   } catch {
     return false;
   }
