@@ -40,7 +40,8 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     // Without systemd it prints a line for cron.
     const install = `mount -t tmpfs none /run && ${process.execPath} ${main} upkeep --install --identity ${ann.keyFile} --dir ${ann.dir}`;
     const { stdout: cronLine } = await execute(...booted.admin('unshare', '--mount', 'sh', '-c', install));
-    const runTimer = () => execute(...booted.admin('sh', '-c', cronLine.replace('17 3 * * * ', '')));
+    const job = cronLine.replace('17 * * * * ', '').replace(' --if-due', '');
+    const runTimer = () => execute(...booted.admin('sh', '-c', job));
 
     await bob.done('pull', '--identity', bob.keyFile);
     await bob.done('user', 'remove', 'eve', '--yes');

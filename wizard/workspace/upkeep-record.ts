@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { backupSettings, type Plan } from '../plan/plan.js';
+import { backupSettings, hasCluster, type Plan } from '../plan/plan.js';
 import { isInFuture } from '../system/future.js';
 import { StateSection } from './state.js';
 
@@ -16,6 +16,10 @@ export const upkeepTaskNames = [
   'defragmentation',
 ] as const;
 export type UpkeepTaskName = (typeof upkeepTaskNames)[number];
+
+/** A DIR without a cluster has only a CA. */
+export const upkeepTasksOf = (plan: Plan): readonly UpkeepTaskName[] =>
+  hasCluster(plan) ? upkeepTaskNames : ['certificates', 'revocations'];
 
 const time = z.iso.datetime();
 
@@ -53,6 +57,19 @@ export async function mergeUpkeepResults(source: string, target: string): Promis
 
 /** For a cluster without a timer, whose tasks would otherwise be reported as late. */
 export const clearUpkeepResults = (dir: string): Promise<void> => section.write(dir, undefined);
+
+/** For a scheduler that calls every hour: false if every task has succeeded in a scheduled run within the interval. */
+export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<boolean> {
+  const results = await readUpkeepResults(dir);
+  // Half an hour less, or each run would be an hour later than the one before.
+  const dueMs = (backupSettings(plan).everyHours - 0.5) * 3_600_000;
+  const isDue = (result: UpkeepResult | undefined): boolean =>
+    result === undefined ||
+    result.errors.length > 0 ||
+    result.manualOnly === true ||
+    Math.abs(now.getTime() - Date.parse(result.ranAt)) >= dueMs;
+  return upkeepTasksOf(plan).some((name) => isDue(results[name]));
+}
 
 /** Tasks that have failed more than once in a row or were not run for twice the usual time; none before the first run. */
 export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {

@@ -66,7 +66,7 @@ test('the line for cron runs as it stands in a folder with special characters, a
   const serial = (): string => new X509Certificate(readFileSync(cluster.at('users/app/app.crt'))).serialNumber;
   const before = serial();
   const line = cronLine({ plan, dir: cluster.dir, passphraseFile });
-  const [, command = ''] = /^17 3 \* \* \* (.*)$/.exec(line) ?? [];
+  const [, command = ''] = /^17 \* \* \* \* (.*)$/.exec(line) ?? [];
   t.notRegex(command, /(?<!\\)%/);
   // No member runs, so there is no backup. cron mails that.
   const ended = await run('/bin/sh', ['-c', command.replaceAll('\\%', '%')]).catch((error) => error);

@@ -160,6 +160,7 @@ const catalogue = {
       '--ca-passphrase-file <file>':
         'with --install: file with the passphrase of the CA key, readable by its owner only',
       '--identity <file>': 'your age key, to pull DIR first if another administrator has changed the cluster',
+      '--if-due': 'skip the run if the last one succeeded within the backup interval; for an hourly cron job',
       '--uninstall': 'remove that timer',
       '--status': 'show when each task ran last, its result, and the next run',
       ...jsonOption,

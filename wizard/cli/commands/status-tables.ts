@@ -13,6 +13,7 @@ import {
   type StatusReport,
 } from '../../operations/health/report.js';
 import type { EngineName } from '../../plan/plan.js';
+import { stableNodePath } from '../../system/macos.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../text/shown.js';
 import { mainScriptPath } from '../../version.js';
 import type { Terminal } from '../terminal.js';
@@ -152,7 +153,7 @@ async function bootLine(engine: EngineName, dir: string): Promise<string> {
   // cron's PATH is minimal, so use absolute paths.
   const { searchPath = [] } = await enginesByName[engine].executable().catch(() => ({ searchPath: undefined }));
   const path = searchPath.map((folder) => `PATH=${quoteShellIfNeeded(folder)}:"$PATH"`);
-  const words = [process.execPath, mainScriptPath, 'up', '--detach', '--dir', dir].map(quoteShellIfNeeded);
+  const words = [stableNodePath(), mainScriptPath, 'up', '--detach', '--dir', dir].map(quoteShellIfNeeded);
   // In a crontab, an unescaped % starts the command's standard input.
   return `@reboot ${[...path, ...words].join(' ').replaceAll('%', '\\%')}`;
 }

@@ -35,6 +35,7 @@ import { pkiFolder } from '../../workspace/layout.js';
 import { foreignOwner } from '../../workspace/ownership.js';
 import {
   clearUpkeepResults,
+  isUpkeepDue,
   overdueTasks,
   readUpkeepResults,
   type UpkeepResult,
@@ -56,6 +57,7 @@ export async function upkeepCommand(context: Context, given: Options<'upkeep'>):
   const plan = await readPlanOrStandalone(context);
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, given, plan);
+  if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context, given);
   const run = given.install === true ? install : runTasks;
   const code = await runUpkeepGuarded(context, given, async () =>
     run(context, given, await readPlanOrStandalone(context)),
@@ -63,6 +65,12 @@ export async function upkeepCommand(context: Context, given: Options<'upkeep'>):
   // Outside the guard, which holds the lease on the hosts that the timer's run needs.
   if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
   return code;
+}
+
+async function skipRun({ terminal, dir }: Context, { json }: Options<'upkeep'>): Promise<ExitCode> {
+  if (json === true) terminal.json({ tasks: await readUpkeepResults(dir) });
+  else terminal.result('nothing is due');
+  return exitCodes.done;
 }
 
 async function runTasks(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<ExitCode> {
@@ -121,6 +129,7 @@ const codeOf = (results: UpkeepResults): ExitCode =>
 function refuseMixtures(given: Options<'upkeep'>): void {
   const chosen = (['install', 'uninstall', 'status'] as const).filter((name) => given[name] === true);
   if (chosen.length > 1) throw usageError(`${chosen.map((name) => `--${name}`).join(' and ')} exclude each other`);
+  if (given.ifDue === true && chosen.length > 0) throw usageError(`--if-due and --${chosen[0]} exclude each other`);
   if (given.identity !== undefined && (given.status || given.uninstall))
     throw usageError(`--identity and --${chosen[0]} exclude each other`);
   if (given.caPassphraseFile === undefined || given.install === true) return;
@@ -137,10 +146,11 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
   const options = { plan, dir, passphraseFile, identityFile };
   if (hasSystemd()) await installTimer(options);
   else {
+    const line = cronLine(options);
     const owner = await foreignOwner(dir);
     const edit = owner === undefined ? 'crontab -e' : `crontab -u "$(id -un ${owner.uid})" -e`;
     terminal.say(`this machine does not run systemd; add this line with ${edit}:`);
-    terminal.result(cronLine(options));
+    terminal.result(line);
     terminal.say(`after its first scheduled time, check that cron has run it: ${command('upkeep --status')}`);
   }
   for (const { what, hint } of (await runtimeFor(plan).driver.isDeployed(dir))

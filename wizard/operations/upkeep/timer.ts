@@ -11,6 +11,7 @@ import { commandOn } from '../../errors/hints.js';
 import { executableLinkPath } from '../../packaging/archive.js';
 import { packageRoot } from '../../packaging/contents.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
+import { isProtectedFromJobs, stableNodePath } from '../../system/macos.js';
 import { mainScriptPath } from '../../version.js';
 import { pkiFolder, planFile } from '../../workspace/layout.js';
 import { foreignOwner } from '../../workspace/ownership.js';
@@ -50,7 +51,7 @@ function unitPaths(plan: Plan): { readonly service: string; readonly timer: stri
 /** The installed command if it is this executable, since its path survives upgrades. Otherwise the running script. */
 export function ownCommand(): [string, ...string[]] {
   const isInstalled = existsSync(executableLinkPath) && realpathSync(executableLinkPath).startsWith(`${packageRoot}/`);
-  return isInstalled ? [executableLinkPath] : [process.execPath, mainScriptPath];
+  return isInstalled ? [executableLinkPath] : [stableNodePath(), mainScriptPath];
 }
 
 const commandOf = ({ dir, passphraseFile, identityFile }: TimerOptions): [string, ...string[]] => [
@@ -78,13 +79,24 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
   });
 }
 
-/** A line of crontab(5) that does the same, for machines without systemd. cron mails only what failed. */
+/**
+ * A line of crontab(5) that does the same, for machines without systemd. cron mails only what failed.
+ * It runs every hour, because cron does not catch up on what it missed while a laptop slept.
+ * @throws WizardError `files-refused` if cron could not read its files
+ */
 export function cronLine(options: TimerOptions): string {
-  const { everyHours } = backupSettings(options.plan);
-  const input = options.passphraseFile === undefined ? '' : ` < ${quoteShellIfNeeded(options.passphraseFile)}`;
-  const line = `${commandOf(options).map(quoteShellIfNeeded).join(' ')}${input} > /dev/null`;
+  const { dir, passphraseFile, identityFile } = options;
+  const blocked = [dir, passphraseFile, identityFile, ...ownCommand()].find(
+    (path) => path && isProtectedFromJobs(path),
+  );
+  if (blocked !== undefined)
+    throw new WizardError('files-refused', `macOS does not let scheduled jobs read ${blocked}`, {
+      hint: 'move it out of Desktop, Documents and Downloads, and repeat this command',
+    });
+  const input = passphraseFile === undefined ? '' : ` < ${quoteShellIfNeeded(passphraseFile)}`;
+  const line = `${commandOf(options).map(quoteShellIfNeeded).join(' ')} --if-due${input} > /dev/null`;
   // In a crontab, an unescaped % starts the command's standard input.
-  return `17 ${everyHours === 24 ? '3' : `*/${everyHours}`} * * * ${line.replaceAll('%', '\\%')}`;
+  return `17 * * * * ${line.replaceAll('%', '\\%')}`;
 }
 
 /** The DIR that the timer with this name is for: clusters may have the same name. Undefined if there is none. */

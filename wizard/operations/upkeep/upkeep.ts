@@ -1,5 +1,5 @@
 import { withDir } from '../../errors/hints.js';
-import { hasCluster, type Plan } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
 import {
   readUpkeepResults,
@@ -7,6 +7,7 @@ import {
   type UpkeepResults,
   type UpkeepTaskName,
   upkeepTaskNames,
+  upkeepTasksOf,
   writeUpkeepResults,
 } from '../../workspace/upkeep-record.js';
 import { backupTask } from './backups.js';
@@ -28,9 +29,6 @@ const tasks: Readonly<Record<UpkeepTaskName, UpkeepTask>> = {
   defragmentation: defragmentationTask,
 };
 
-/** For a DIR that has only a CA. */
-const standaloneTasks: readonly UpkeepTaskName[] = ['certificates', 'revocations'];
-
 export interface UpkeepListener {
   did(text: string): void;
   failed(task: UpkeepTaskName, error: unknown): void;
@@ -45,7 +43,7 @@ export async function runUpkeep(
 ): Promise<UpkeepResults> {
   const { dir, now, signal } = context;
   let results = await readUpkeepResults(dir);
-  for (const name of hasCluster(plan) ? upkeepTaskNames : standaloneTasks) {
+  for (const name of upkeepTasksOf(plan)) {
     const before = results[name];
     const did: string[] = [];
     const errors: string[] = [];
