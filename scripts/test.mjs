@@ -1,5 +1,6 @@
 // `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds the source, then runs the given test files, or lints and runs the main suite.
 // --suite=NAME runs another suite of ava.config.js. CONTRIBUTING.md describes --suite=release, --resume and --save-durations.
+import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { recordedDurations, recordedFile, saveDurations } from './durations.mjs';
@@ -41,6 +42,16 @@ const releaseFiles = () =>
     .sort()
     .map((path) => compiledPath(`test/${path}`));
 
+/** The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys differently. */
+function refuseLibreSsl() {
+  const version = spawnSync('openssl', ['version'], { encoding: 'utf8' }).stdout ?? '';
+  if (!version.startsWith('LibreSSL')) return;
+  process.stderr.write(`error: the tests need OpenSSL 3, and openssl is ${version.trim()}\n`);
+  process.stderr.write('hint: brew install openssl@3 && export PATH="$(brew --prefix openssl@3)/bin:$PATH"\n');
+  process.exit(2);
+}
+
+refuseLibreSsl();
 // The tests of the package compile a program against its types.
 const needsTypes = ['interop', 'ci'].includes(suite) || files.some((file) => file.includes('/package/'));
 node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : []), ...(files.length > 0 ? ['--incremental'] : [])]);

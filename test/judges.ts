@@ -49,6 +49,9 @@ export function judge(...programs: readonly string[]): Judge {
 export const asRoot = (...programs: readonly string[]): Judge =>
   process.getuid?.() === 0 ? judge(...programs) : unavailable('this needs root');
 
+/** For tests of what only Linux has, such as /proc. */
+export const onLinux: Judge = process.platform === 'linux' ? judge() : unavailable('this needs Linux');
+
 /** For tests that can't run on this machine: they are skipped and listed, or fail if they are required. */
 export function unavailable(reason: string, isOptional = false): Judge {
   const leaveOut = (title: string): void => {

@@ -27,6 +27,24 @@ jobs:
       - run: npm test
       - run: npm run test:slow
 
+  # A Mac as the administrator's machine: the local trial, and a release for Linux servers.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: brew install openssl@3 && echo "$(brew --prefix openssl@3)/bin" >>"$GITHUB_PATH"
+      - run: npm ci
+      - run: npm test
+      - run: npm start -- init --yes
+      - run: npm start -- status
+      - run: npm start -- down
+      - run: npm start -- program "$RUNNER_TEMP/quorate.tar.gz" --arch x64
+
   # All suites that a change has to pass, with the reference tools. At night also the long ones.
   full:
     runs-on: ubuntu-24.04

@@ -6,6 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Maintenance } from '../../../cluster/maintenance/index.js';
 import { index, revision, term } from '../../../cluster/numbers.js';
 import { Kv } from '../../../cluster/store/index.js';
+import { onLinux } from '../../judges.js';
 import { startMember } from '../api/member.js';
 import { freshFolder, openBackend } from '../store/folder.js';
 import { put } from '../store/operations.js';
@@ -70,7 +71,7 @@ const nameless = (): number =>
     }
   }).length;
 
-test.serial('a snapshot is removed when its client disconnects, and a slow client blocks nothing', async (t) => {
+onLinux.serial('a snapshot is removed when its client disconnects, and a slow client blocks nothing', async (t) => {
   const { backend, maintenance, folder } = await filled(t, 5000, 2048);
   const held = await maintenance.snapshot();
   t.deepEqual(

@@ -264,7 +264,7 @@ const damages: Readonly<Record<string, readonly [(path: string) => Promise<unkno
   ],
   empty: [(path) => truncate(path, 0), 'snapshot-damaged', /it is empty/],
   'of another kind': [(path) => writeFile(path, 'version: 1\n'), 'snapshot-damaged', /is it an etcd snapshot\?/],
-  'another database': [(path) => copyFile('/proc/self/exe', path), 'snapshot-damaged', /it has no valid meta page/],
+  'another database': [(path) => copyFile(process.execPath, path), 'snapshot-damaged', /it has no valid meta page/],
 };
 
 for (const [what, [damage, code, says]] of Object.entries(damages)) {

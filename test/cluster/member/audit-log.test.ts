@@ -9,6 +9,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { type LogFields, silentLogger } from '../../../cluster/logger.js';
 import { AuditLog } from '../../../cluster/member/logs/audit-log.js';
 import { temporaryFolder } from '../../certificates.js';
+import { onLinux } from '../../judges.js';
 
 const rotation = { bytesMax: 0, filesMax: 0, daysMax: 0, localTime: false, compress: false };
 const record: AuditRecord = {
@@ -36,7 +37,7 @@ test('records are JSON lines in order, in a file that only the owner can read', 
   t.is((await stat(path)).mode & 0o777, 0o600);
 });
 
-test('records wait if they cannot be written, and above a limit are dropped, counted and logged', async (t) => {
+onLinux.test('records wait if they cannot be written, and above a limit are dropped, counted and logged', async (t) => {
   const said: [string, LogFields | undefined][] = [];
   const logger = { ...silentLogger, error: (message: string, fields?: LogFields) => said.push([message, fields]) };
   // Takes nothing, as a disk that is full.

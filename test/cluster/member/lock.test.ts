@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import test from 'ava';
 import { FolderLock } from '../../../cluster/member/data/lock.js';
 import { temporaryFolder } from '../../certificates.js';
+import { onLinux } from '../../judges.js';
 
-test('a folder is locked until the lock is released', async (t) => {
+onLinux.test('a folder is locked until the lock is released', async (t) => {
   const folder = await temporaryFolder(t);
   const lock = await FolderLock.take(folder);
   await t.throwsAsync(FolderLock.take(folder), { message: /is using the data/ });

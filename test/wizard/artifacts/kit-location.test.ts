@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
@@ -23,7 +23,7 @@ const settings = kitEnvironment({
 
 for (const shell of ['bash', 'zsh', 'dash', 'fish'])
   judge(shell).test(`${shell} finds a browser kit's certificate, or says where to source its settings`, (t) => {
-    const home = temporaryFolder(t);
+    const home = realpathSync(temporaryFolder(t));
     const folder = join(home, "kit's $copy");
     mkdirSync(folder);
     for (const file of ['ca.crt', 'ann.crt']) writeFileSync(join(folder, file), '');
