@@ -18,7 +18,7 @@ import {
   type ParsedCommand,
 } from './commands/command.js';
 import { loadCommand } from './commands/loaders.js';
-import { isKnown, isOption, type Line, optionValue, splitLine, startsWith } from './guesses/line.js';
+import { isKnown, type Line, optionValue, splitLine, startsWith } from './guesses/line.js';
 import { localPhrases } from './guesses/synonyms.js';
 import { translate } from './guesses/translate.js';
 import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from './help.js';
@@ -198,11 +198,20 @@ async function translateForCluster(typed: Line, dir: string): Promise<Line> {
   return mode === 'local' ? translate({ ...line, words: [meant] }) : line;
 }
 
-/** `user add ann --password secret` would add a second user, named after the password. */
-function refusePasswordValue({ words, rest }: Line): void {
-  const next = rest.includes('--password') ? rest[rest.indexOf('--password') + 1] : undefined;
-  if (startsWith(words, 'user add') && words.length > 2 && next !== undefined && !isOption(next))
+/**
+ * These would succeed with another meaning: `user add ann --password secret` adds a second user, named after the
+ * password, and `deploy --version 3.6.1` only prints Quorate's version.
+ */
+function refuseStrayValues({ words, rest }: Line): void {
+  const options = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest;
+  const valueAfter = (flag: string): string | undefined => optionValue({ words, rest: options }, flag);
+  if (startsWith(words, 'user add') && words.length > 2 && valueAfter('--password') !== undefined)
     throw usageError('--password takes no value', 'omit the value: the password is generated into the client kit');
+  if (/^v?\d/.test(valueAfter('--version') ?? ''))
+    throw usageError(
+      '--version takes no value',
+      'init, apply and deploy choose the version of etcd with --etcd VERSION',
+    );
 }
 
 /** Parses a command line and runs its command. @throws what the command throws */
@@ -217,7 +226,7 @@ export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
     await (await import('./usage.js')).reportUnknownCommand(usage, typed.words);
     return exitCodes.usage;
   }
-  refusePasswordValue(line);
+  refuseStrayValues(line);
   if (
     line.words.length === 0 &&
     line.rest.some((arg) => ['--help', '-h'].includes(arg)) &&

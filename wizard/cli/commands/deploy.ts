@@ -19,6 +19,7 @@ import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import { pluralize } from '../../text/shown.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { adviseInstead } from '../guesses/explain.js';
 import { confirmChange } from '../questions/ask.js';
 import { authOptions } from './bootstrap.js';
 import type { Context } from './command.js';
@@ -35,6 +36,10 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   // For an etcd that kubeadm manages, `deploy` supports only a restore.
   const isKubeadmRestore =
     workspace.runtime.layout.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
+  if ((given.remove || given.restart) && plan.cluster.run === 'local') {
+    const steps = await adviseInstead(given.remove ? 'destroy' : 'restart', given.members ?? [], terminal.path(dir));
+    throw usageError('deploy is for servers, and these members run on this machine', steps);
+  }
   if (!isKubeadmRestore) {
     workspace.runtime.layout.hostLayout();
     await requireCa(plan, dir);

@@ -1,9 +1,11 @@
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { command, renderHint } from '../../errors/hints.js';
 import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { membersWithPidFiles } from '../../workspace/pid-files.js';
+import { adviseInstead } from '../guesses/explain.js';
+import { readCluster } from '../guesses/situation.js';
 import { reportError } from '../report.js';
 import type { Context } from './command.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
@@ -62,4 +64,7 @@ export async function downCommand(context: Context, { json }: Options<'down'>): 
   terminal.done(
     stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`,
   );
+  if (stopped.length > 0 || ['none', 'local'].includes((await readCluster(dir)).mode)) return;
+  terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');
+  terminal.hint(renderHint(await adviseInstead('stop', [], dir)));
 }

@@ -84,9 +84,15 @@ const changePermission =
   (verb: 'add' | 'grant' | 'revoke'): Advice =>
   (situation) => {
     const [role = 'ROLE', ...others] = situation.operands;
-    const typed = [...others, situation.value('--access', '--permission', '--perm')];
+    const user = situation.cluster.plan?.access.users.find(({ name }) => others.includes(name));
+    if (user !== undefined && verb !== 'add') return [step(`to ${verb} the role`, `user ${verb}`, user.name, role)];
+    const typed = [
+      ...others,
+      ...accessTypes.filter((type) => situation.value(`--${type}`) !== undefined),
+      situation.value('--access', '--permission', '--perm'),
+    ];
     const access = accessTypes.find((type) => typed.includes(type)) ?? (verb === 'revoke' ? 'readwrite' : 'read');
-    const prefix = others.find((word) => word !== access) ?? 'PREFIX';
+    const prefix = others.find((word) => word !== access) ?? situation.value(`--${access}`) ?? 'PREFIX';
     const isNew = verb === 'grant' && situation.cluster.plan?.access.roles.every(({ name }) => name !== role);
     return [
       step(
@@ -126,7 +132,8 @@ const issueCertificate: Advice = ({ operands, value }) => {
   const more = value('--san');
   return [
     step('for a server', 'cert issue server', name ?? 'HOST', ...(more === undefined ? [] : [more])),
-    step('for a user of the cluster', 'user add', name ?? 'NAME', '--role', 'ROLE'),
+    step('for an existing user (--days N sets the validity)', 'cert issue client', name ?? 'NAME'),
+    step('for a new user', 'user add', name ?? 'NAME', '--role', 'ROLE'),
   ];
 };
 
@@ -176,11 +183,15 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['member update, member edit, member set, member move', edit("change the member's host, ports or addresses")],
   ['logs -f, logs --follow', followLogs],
   ['events, audit, history', all(run('for changes of access', 'access history'), run("for members' logs", 'logs'))],
-  ['show, describe, inspect, state, top, leader, alarm, endpoint, rollout, wait, auth status, status …', showStatus],
+  [
+    'show, describe, inspect, state, top, size, leader, alarm, endpoint, rollout, wait, auth status, status …',
+    showStatus,
+  ],
   ['member show, member status, member health, member leader, status --watch', showStatus],
   ['alarm disarm, repair, fix', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
   ['check, verify, test, debug', run('to find problems in the files and in the running cluster', 'doctor')],
   ['metrics, prometheus, dashboard', run('to write the files for Prometheus and Grafana', 'monitoring FOLDER')],
+  ['defrag …', run('members are defragmented together, one at a time', 'defrag')],
   ['portal start, portal up, ui', run('to run the portal in the background', 'portal --detach')],
 
   // The plan
@@ -209,13 +220,14 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
     all(run('to delete a key', 'kv del KEY'), say('for a user, role or member, put that word before the name')),
   ],
   ['txn, lease, lock, elect, move-leader, make-mirror, downgrade, endpoint hashkv, check perf, etcdctl', useEtcdctl],
+  ['member move-leader, leader transfer, leader move, transfer-leader', useEtcdctl],
   ['kv --lease, kv --ttl, kv --prev-kv, kv --sort-by, kv --order, kv --consistency', useEtcdctl],
   ['kv get --count-only', say('with --json, the field "count" has the number of keys')],
   ['kv --recursive, kv -r', say('--prefix selects all keys that begin with the given one')],
 
   // Access
   ['env, output, login, connect, shell, kubeconfig, credentials, kit, whoami', useKit],
-  ['user env, user export, user credentials, user config, user bundle', useKit],
+  ['user env, user export, user credentials, user config, user bundle, user kubeconfig', useKit],
   ['auth, can-i, access check, access test, user check, user can', explainAccess],
   ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
   ['auth disable', all(say('Quorate keeps auth enabled, and has no command that disables it'), explainAccess)],
@@ -224,7 +236,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['role add …, role add --prefix, role add --access, role add --permission', changePermission('add')],
   ['role grant-permission, role grant …, role grant --prefix, role update, role edit', changePermission('grant')],
   ['role revoke-permission, role revoke …, role revoke --prefix', changePermission('revoke')],
-  ['grant, user grant …, user grant --role, user update, user edit', changeRoleOfUser('grant')],
+  ['grant, access grant, user grant …, user grant --role, user update, user edit', changeRoleOfUser('grant')],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
   ['user revoke --role, user disable, user lock', changeRoleOfUser('revoke')],
   ['revoke, user revoke …', all(changeRoleOfUser('revoke'), runOn('to revoke certificates', 'cert revoke', 'NAME'))],
@@ -245,16 +257,19 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
     ],
   ],
   ['passwd, user passwd, user password', changePassword],
-  [
-    'user add --password, user add --new-user-password',
-    say('--password takes no value: the password is generated into the client kit'),
-  ],
+  ['user add --new-user-password', say('--password takes no value: the password is generated into the client kit')],
   ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
   [
     'user add --ttl, user add --days, user add --not-after, user grant --ttl, user grant --for',
     say('--until 30d, or a date, limits the access'),
   ],
   ['user approve --days, user approve --not-after', say('--until 30d, or a date, limits the access')],
+  [
+    'user add --out, user add --output, user add -o',
+    say('the client kit is written to DIR/users; --pack FILE also writes it as one encrypted file'),
+  ],
+  ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],
+  ['invite …', say('invite takes one user name, with --role ROLE to invite, or --withdraw to cancel the invitation')],
   ['token, ca token, onboard', run('for a link with which a user gets a certificate', 'invite NAME --role ROLE')],
 
   // Certificates and backups
@@ -275,7 +290,10 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ],
   ['cert fingerprint, cert status, cert expiry', runOn('for its names, dates and fingerprint', 'cert show', 'NAME')],
   ['cert remove', runOn('a certificate stays valid until it expires or is revoked', 'cert revoke', 'NAME')],
-  ['cert p12, cert bundle, cert format', run('for another format', 'cert export NAME --format pkcs12')],
+  [
+    'cert p12, cert export --p12, cert export --pkcs12, cert bundle, cert format',
+    run('for another format', 'cert export NAME --format pkcs12'),
+  ],
   [
     'export',
     all(
@@ -289,6 +307,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
     'ca init, ca add',
     run('the CA is created with the cluster, or with the first certificate', 'cert issue server HOST'),
   ],
+  ['ca health, ca list, ca status', run('for the CA and what it has issued', 'cert list')],
   ['ca import', run('to use an existing CA', 'cert ca-import CERTIFICATE KEY')],
   ['ca rotate, rotate-ca', run("to replace the CA and all certificates, which can't be undone", 'cert rotate-ca')],
   [

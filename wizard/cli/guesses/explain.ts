@@ -37,6 +37,9 @@ function findMistyped(typed: string, valid: readonly string[]): string | undefin
   return negation.test(typed) === negation.test(meant) ? meant : undefined;
 }
 
+/** Options of other tools for what Quorate takes as an argument. */
+const argumentFlags = /^(?:-o|--(?:name|user|member|serial|file|from|out|output|rev|revision))$/;
+
 /** Any other option is assumed to take a value. */
 const switches = ['--prefix', '--from-key', '--follow', '-f', '--force', '--yes', '-y', '--json'];
 
@@ -118,6 +121,10 @@ export async function explainOption(
   if (flags.has(flag)) return [{ text: `${flag} takes no value` }];
   if (formatOptions.includes(flag) && flags.has('--json') && optionValue(attempt.line, typed) === 'yaml')
     return [{ text: 'the output is text, or JSON with --json' }];
+  const hasArguments = command.kind !== 'passed' && command.arguments !== undefined;
+  const lacksArguments = hasArguments && argumentsOf(attempt.line).join(' ') === name && name !== 'init';
+  if (lacksArguments && argumentFlags.test(flag))
+    return [{ text: `omit ${typed}: the usage shows what to give as arguments` }];
   // Without the dashes, which would make all short names similar.
   const names = [...flags.keys()].filter((each) => each.startsWith('--')).map((each) => each.slice(2));
   const meant = findMistyped(flag.replace(/^-+/, ''), names);
@@ -128,3 +135,11 @@ export async function explainOption(
 
 export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
   advise(attempt, [`${name} …`], name);
+
+/** For a command that exists, but does not apply to these members. */
+export const adviseInstead = (
+  wish: 'stop' | 'restart' | 'destroy',
+  members: readonly string[],
+  dir: string,
+): Promise<readonly NextStep[]> =>
+  advise({ line: { words: [wish, ...members], rest: [] }, dir, interactive: true }, [wish], wish);

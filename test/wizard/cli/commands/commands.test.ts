@@ -137,9 +137,9 @@ const findings: readonly (readonly [args: readonly string[], code: number, said:
   [['cert', 'xyzzy'], 2, /\nhint: the commands of cert are issue, list, .*\n$/],
   [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\nusage: .*\nhint: did you mean --json\?\n$/],
   [
-    ['defrag', 'extra'],
+    ['upkeep', 'extra'],
     2,
-    /^error: too many arguments for 'defrag'.*\nusage: quorate defrag \[options\]\nhint: quorate defrag --help/,
+    /^error: too many arguments for 'upkeep'.*\nusage: quorate upkeep \[options\]\nhint: quorate upkeep --help/,
   ],
   [['--dir'], 2, /^error: option '--dir <dir>' argument missing\nhint: /],
 ];

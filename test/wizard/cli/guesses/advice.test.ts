@@ -56,7 +56,7 @@ test('no advice is hidden by a command, an option or a synonym', (t) => {
     const args = [...typed.split(' '), 'x'];
     const { words, rest } = translate(splitLine(args));
     t.deepEqual([...words, ...rest], args);
-    if (typed !== 'user add --password') t.throws(() => parseOnly(args), undefined, typed);
+    t.throws(() => parseOnly(args), undefined, typed);
   }
 });
 
@@ -84,6 +84,10 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'render', /--files-only --dir NEW_FOLDER$/],
   ['none', 'apply -f p.yaml', /quorate init --answers p.yaml --dir DIR$/],
   ['local', 'user add ann', /^add --role ROLE, with one of root;/],
+  ['local', 'deploy --remove', /^stop the members: quorate down --dir DIR; then delete DIR;/],
+  ['none', 'deploy --version 3.6.1', /--etcd VERSION$/],
+  ['none', 'snapshot save --out a.db', /^omit --out/],
+  ['none', 'invite ann --expires 1h', /^--for 2h limits the link/],
   ['none', 'deploy --remote', /^the options of deploy are --yes, /],
   ['none', 'user remote ann', /^the commands of user are add, /],
   ['none', 'uninvite ann', /^the commands are /],
@@ -104,4 +108,10 @@ test('a value after --password does not become a user', async (t) => {
   const { code, stderr } = await runHere(['user', 'add', 'ann', '--role', 'root', '--password', 'hush', '--dir', dir]);
   t.is(code, 2);
   t.notRegex(stderr + readFileSync(join(dir, 'quorate.yaml'), 'utf8'), /hush/);
+});
+
+test('down says that it has not stopped members on servers', async (t) => {
+  const { code, stderr } = await runHere(['down', '--dir', await folderIn(t, 'systemd')]);
+  t.is(code, 0);
+  t.regex(stderr, /were not stopped.*\nhint: on each host: sudo systemctl stop etcd\n$/);
 });

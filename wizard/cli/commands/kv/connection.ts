@@ -32,7 +32,7 @@ export async function withKvClient<Result>(
     return await work(client);
   } catch (error) {
     if (user === undefined || !(error instanceof ClusterError) || error.code !== 'permission-denied') throw error;
-    const hint = `this was tried as ${user}: --as NAME connects as another user, ${command('access matrix')} shows who may do what`;
+    const hint = `this was tried as ${user}: --as NAME connects as another user, such as root; ${command('access matrix')} shows who may do what`;
     throw new ClusterError(error.code, error.message, error.details, { cause: error, hint });
   } finally {
     client.close();
