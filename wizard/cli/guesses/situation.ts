@@ -43,17 +43,11 @@ export const editPlanStep = ({ dir, apply }: Situation, change: string): NextSte
 /** A missing or invalid plan is reported by the command that the advice names. */
 export async function readCluster(dir: string): Promise<Cluster> {
   const path = join(dir, planFile);
-  try {
-    const { plan } = parsePlanText(await readText(path), path);
-    const pids = await Promise.all(
-      plan.members.map(async ({ name }) => [name, await readMemberPid(dir, name)] as const),
-    );
-    return {
-      plan,
-      pids: new Map(pids),
-      mode: (await runtimeFor(plan).driver.isDeployed(dir)) ? 'deployed' : plan.cluster.run,
-    };
-  } catch {
-    return { mode: 'none' };
-  }
+  const plan = await readText(path)
+    .then((text) => parsePlanText(text, path).plan)
+    .catch(() => undefined);
+  if (plan === undefined) return { mode: 'none' };
+  const pids = await Promise.all(plan.members.map(async ({ name }) => [name, await readMemberPid(dir, name)] as const));
+  const isDeployed = await runtimeFor(plan).driver.isDeployed(dir);
+  return { plan, pids: new Map(pids), mode: isDeployed ? 'deployed' : plan.cluster.run };
 }

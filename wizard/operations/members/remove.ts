@@ -87,6 +87,7 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
     let wasLive = false;
     const has = async (): Promise<MemberInfo | undefined> => {
       const members = await client.memberList({ signal });
+      rejectMemberId(members, name);
       return members.find((each) => each.name === name) ?? unstarted(members, plan, name);
     };
     await retryUntil(
@@ -106,6 +107,15 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
       workspace,
     );
     return wasLive;
+  });
+}
+
+/** etcdctl takes an ID. Here it would pass for the name of a member that is already removed. */
+function rejectMemberId(members: readonly MemberInfo[], typed: string): void {
+  const meant = members.find(({ id }) => /^[0-9a-f]+$/i.test(typed) && id === BigInt(`0x${typed}`));
+  if (meant === undefined || members.some(({ name }) => name === typed)) return;
+  throw new WizardError('usage', `${typed} is the ID of a member, not its name`, {
+    hint: [{ command: ['member', 'remove', meant.name || 'NAME'] }],
   });
 }
 

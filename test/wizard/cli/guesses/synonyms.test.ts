@@ -119,6 +119,11 @@ judge('etcdctl').test('synonyms change a running cluster', async (t) => {
   t.notRegex((await etcdctl('user get app')).stdout, /writer/);
   t.notRegex((await cluster.run(['user', 'grant-role', 'app', 'writer'])).stderr, /has no role/);
 
+  const [id = ''] = (await etcdctl('member list')).stdout.split(',');
+  const byId = await cluster.run(['member', 'remove', id, '--yes']);
+  t.is(byId.code, 2);
+  t.regex(byId.stderr, /not its name\nhint: quorate member remove m1 /);
+
   const one = await cluster.run(['stop', 'm1']);
   t.true(one.stderr.endsWith(`to stop only m1: kill ${cluster.pid('m1')}\n`), one.stderr);
   await run('stop');
