@@ -8,7 +8,7 @@ import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.j
 import { kitFiles, kitFolder } from '../workspace/layout.js';
 import { privateFolderMode } from './artifact.js';
 import type { Artifact } from './kinds.js';
-import { addRelocation } from './kit-location.js';
+import { addRelocation } from './kit-relocation.js';
 
 // The client kit of a user: a folder with certificate, key, CA certificate, settings and README.
 

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
-import { removeRelocation } from '../../artifacts/kit-location.js';
+import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { kitFiles } from '../../workspace/layout.js';
