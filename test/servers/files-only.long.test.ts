@@ -55,13 +55,15 @@ async function fireTimers(machine: Server): Promise<number> {
     await machine.run(`mkdir -p ${folder} && printf '${soon}' >${folder}/soon.conf`);
     await machine.run(`systemctl daemon-reload && systemctl restart ${name}.timer`);
     await until(`${name} has run`, async () => (await lastExit()) !== before);
+    // Otherwise each reload would make it elapse again.
+    await machine.run(`rm -r ${folder} && systemctl daemon-reload`);
   }
   return names.length;
 }
 
 for (const engine of engineNames) {
   onServers.test(`${engine}: the generated README alone installs, changes and renews a cluster`, async (t) => {
-    t.timeout(600_000);
+    t.timeout(900_000);
     const network = await bootServers(t, 4);
     const [h1, h2, h3, laptop] = network.servers;
     const hosts = [h1, h2, h3];
@@ -83,10 +85,8 @@ for (const engine of engineNames) {
       await runIn(host, inbox, commandsUnder(guide, '2.')[0]);
     }
     const firstStatus = await inGuideFolder(commandsUnder(guide, '3.')[0]);
-    t.log(firstStatus);
     t.regex(firstStatus, /not renewed on the hosts automatically; the first expires on \d{4}/);
     t.notRegex(firstStatus, /quorate deploy/);
-    // The hosts' timers may have fired already.
     if (engine === 'etcd') t.regex(firstStatus, /backups: upkeep has saved none yet/);
     for (const script of commandsUnder(guide, '4.')) await inGuideFolder(script);
 
@@ -109,7 +109,7 @@ for (const engine of engineNames) {
     t.regex(status, /last good backup: \d/);
     t.regex(status, /not renewed on the hosts automatically/);
     t.notRegex(status, /saved none/);
-    t.log(await quorate('doctor'));
+    t.regex(await quorate('doctor'), /^0 errors/m);
 
     // The test can't wait for a day, so the edit shortens the retention.
     const unit = serviceName({ engine });
@@ -122,7 +122,6 @@ for (const engine of engineNames) {
     await laptop.run(`sed -i '/^cluster:/a\\  settings: { auto-compaction-retention: 2s }' ${dir}/quorate.yaml`);
     const [apply, update = ''] = commandsUnder(guide, 'Change');
     const listed = await inGuideFolder(apply);
-    t.log(listed);
     for (const host of hosts) {
       t.regex(listed, new RegExp(`copy .* on ${host.address}; .*systemctl restart ${unit}`));
       t.regex(await quorate('plan --live'), /exit 2\n$/);
@@ -140,17 +139,25 @@ for (const engine of engineNames) {
       await runIn(host, inbox, update.replace(/^systemctl.*/m, ''));
     }
     await until('members serve the new certificates', async () => (await quorate('plan --live')).endsWith('exit 0\n'));
+    // An hourly run may have coincided with the restart of its member.
+    for (const host of hosts) await fireTimers(host);
     await isSecuredAndIntact();
 
-    for (const words of [
-      'logs m1',
-      'recover --yes',
-      'invite ann --role app-writer --yes',
-      'user remove app --yes',
-      'member remove m3 --yes',
-      'member add m4 10.78.0.13 --yes',
-    ])
-      t.log(await quorate(words));
+    t.regex(await quorate('invite ann --role app-writer --yes'), /portal must be running: for m1, follow/);
+    const withPortal = await readFile(join(laptop.disk, guideFolder, 'README.md'), 'utf8');
+    await inGuideFolder(commandsUnder(withPortal, '1.')[0]);
+    await copyFiles(withPortal, laptop, h1);
+    await runIn(h1, inbox, commandsUnder(withPortal, '2.').join(''));
+    await until(
+      'the portal responds',
+      async () => JSON.parse(await laptop.run('quorate status --json')).portal.running,
+    );
+
+    t.regex(await quorate('logs m1'), /journalctl/);
+    t.regex(await quorate('recover --yes'), /needs no recovery/);
+    t.regex(await quorate('user remove app --yes'), /copy the new list/);
+    t.regex(await quorate('member remove m3 --yes'), /until they have the new revocation list/);
+    t.regex(await quorate(`member add m4 ${h3.address} --yes`), /README\.md for m4/);
     t.is(await laptop.run(`cat ${sshLog}`), '');
   });
 

@@ -5,9 +5,8 @@ import { isPortalRunning } from '../access/records/synchronize.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../doctor/finding.js';
 import { WizardError } from '../errors/errors.js';
 import { command, type Hint } from '../errors/hints.js';
-import type { Plan, PortalSettings } from '../plan/plan.js';
+import type { Plan } from '../plan/plan.js';
 import { hasHostUpkeep, isFilesOnly, portalUrl } from '../plan/plan.js';
-import { commonLayout } from '../runtime/host-layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../workspace/session.js';
 import { portalPlacementAdvice } from './portal/placement.js';
@@ -27,9 +26,11 @@ export interface ServiceStatus {
   readonly portal?: { readonly running: boolean; readonly remedy?: string };
 }
 
-/** The arguments of the command that starts the portal. */
-export const startPortalWords = ({ member }: PortalSettings): readonly string[] =>
-  member === undefined ? ['portal', '--detach'] : ['deploy'];
+export function startPortalHint(plan: Plan): Hint {
+  const member = plan.portal?.member;
+  if (member === undefined) return [{ command: ['portal', '--detach'] }];
+  return isFilesOnly(plan) ? `for ${member}, ${runtimeFor(plan).texts.start}` : [{ command: ['deploy'] }];
+}
 
 /** For a cluster that Quorate has not deployed: if it responds and was not adopted, its files were copied. */
 async function hasCopiedFiles(plan: Plan, dir: string, responds: Promise<boolean>): Promise<boolean> {
@@ -84,15 +85,6 @@ function renewalSteps({ manual, remedy }: NonNullable<ServiceStatus['renewal']>)
   return [{ command: ['upkeep', '--install'], ...(remedy !== undefined && { text: `${remedy}; then` }) }];
 }
 
-/** Only a saved backup shows that the user has scheduled them. */
-function missingBackupFinding(plan: Plan): DoctorFinding {
-  const unit = `${commonLayout(plan).prefix}-upkeep`;
-  const hint: Hint = hasHostUpkeep(plan)
-    ? `on each host: systemctl enable --now ${unit}.timer && systemctl start ${unit}`
-    : [{ command: ['upkeep', '--install'] }];
-  return doctorAdvisoryFinding('upkeep-absent', 'backups', 'upkeep has saved none yet', hint);
-}
-
 export function serviceFindings(
   plan: Plan,
   { renewal, portal }: ServiceStatus,
@@ -103,12 +95,16 @@ export function serviceFindings(
     const what = `${renewal.problem}; the first expires on ${renewal.firstExpiry ?? 'an unknown day'}`;
     findings.push(doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, renewalSteps(renewal)));
   }
-  if (renewal?.manual && lastBackup === undefined) findings.push(missingBackupFinding(plan));
+  // Backups on the hosts have findings of their own.
+  if (renewal?.manual && lastBackup === undefined && !hasHostUpkeep(plan))
+    findings.push(
+      doctorAdvisoryFinding('upkeep-absent', 'backups', 'upkeep has saved none yet', [
+        { command: ['upkeep', '--install'] },
+      ]),
+    );
   if (plan.portal !== undefined && portal?.running === false) {
     const what = `it does not respond at ${portalUrl(plan.portal)}`;
-    const isCopied = isFilesOnly(plan) && plan.portal.member !== undefined;
-    const remedy =
-      portal.remedy ?? (isCopied ? runtimeFor(plan).texts.start : [{ command: startPortalWords(plan.portal) }]);
+    const remedy = portal.remedy ?? startPortalHint(plan);
     findings.push(doctorAdvisoryFinding('portal-down', 'the portal', what, remedy));
   }
   return findings;

@@ -2,16 +2,18 @@
 
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
+import { command } from '../../errors/hints.js';
 import { expandHome, planFromAnswers } from './answers.js';
 import type { CheckedCa, SetupChecks } from './observation.js';
 import { type Answers, assumed, type Question, textAnswer } from './question.js';
 import { serverFacts } from './server-questions.js';
 import { checkPathExists, createChoiceQuestion, createTextQuestion } from './task.js';
 
-const caQuestion = createChoiceQuestion('ca', 'Certificate authority (CA)', [
-  ['new', "the cluster's own", 'is created, unless the folder has one'],
-  ['import', "your company's", 'needs its key; without that, quit and run quorate cert ca-request'],
-]);
+const caQuestion = (): Question =>
+  createChoiceQuestion('ca', 'Certificate authority (CA)', [
+    ['new', "the cluster's own", 'is created, unless the folder has one'],
+    ['import', "your company's", `needs its key; without that, quit and run ${command('cert ca-request')}`],
+  ]);
 
 const checkFile = (path: string): Finding | undefined => checkPathExists(expandHome(path));
 const checkOptionalFile = (path: string): Finding | undefined => (path === '' ? undefined : checkFile(path));
@@ -58,7 +60,7 @@ export async function chosenCa(answers: Answers, checks: SetupChecks): Promise<C
 }
 
 export async function* caQuestions(answers: Answers, checks: SetupChecks): AsyncGenerator<Question> {
-  yield assumed(caQuestion);
+  yield assumed(caQuestion());
   if (answers.ca === 'import') yield* fileQuestions;
   const ca = await checkChosenCa(answers, checks);
   if (ca instanceof WizardError) yield caFailureQuestion(ca);

@@ -27,7 +27,11 @@ const reopening = (id: string, label: string): Choice => ({
 
 const uncheckedChoices: readonly Choice[] = [
   { value: 'files', label: 'Only write the files', description: 'as with --files-only: you copy them to the servers' },
-  { value: 'skip', label: 'Install later', description: 'writes the files without these checks, for quorate deploy' },
+  {
+    value: 'skip',
+    label: 'Install later',
+    description: 'writes the files unchecked; quorate deploy installs them later',
+  },
 ];
 
 /** @param corrections the choices besides changing the servers */

@@ -4,7 +4,7 @@ import { type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { hostAdminUri } from '../../artifacts/members.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
 import { command } from '../../errors/hints.js';
-import { rootUserAndRole } from '../../plan/plan.js';
+import { isFilesOnly, rootUserAndRole } from '../../plan/plan.js';
 import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
 import type { Workspace } from '../../workspace/workspace.js';
 
@@ -37,6 +37,11 @@ export async function revokeMemberCertificates(
     spared.push(...entries.filter(isSpared));
     return entries.filter((entry) => !isSpared(entry));
   });
+  const { plan, dir, runtime } = workspace;
+  if (revoked.length > 0 && isFilesOnly(plan))
+    workspace.report.warn(
+      `the other members accept the old certificates of ${names.join(', ')} until they have the new revocation list: ${runtime.texts.deliver(dir)}`,
+    );
   if (spared.length > 0) {
     const owners = names.filter((name) => spared.some(({ subject }) => subject === name));
     const serials = spared.map(({ serial }) => serial);

@@ -15,7 +15,7 @@ import { type ManagedCertificate, readManagedCertificates } from '../../certific
 import { renewManagedCertificates } from '../../certificates/renew/renew.js';
 import { parseIssueArguments } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors/errors.js';
-import { command, renderCommand, withDir } from '../../errors/hints.js';
+import { command, renderHint, withDir } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
@@ -24,7 +24,7 @@ import { openDirAuthority } from '../../workspace/authority.js';
 import { issuedFolder, kitFiles } from '../../workspace/layout.js';
 import { withDirOwnership } from '../../workspace/ownership.js';
 import type { Session } from '../../workspace/session.js';
-import { startPortalWords } from '../service-findings.js';
+import { startPortalHint } from '../service-findings.js';
 
 // Files for Prometheus and Grafana.
 
@@ -118,7 +118,7 @@ function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluste
       portal: {
         url: portalUrl(portal),
         usesClusterCa: (portal.certificate ?? portal.url) === undefined,
-        start: withDir(dir, () => renderCommand(startPortalWords(portal))),
+        start: withDir(dir, () => renderHint(startPortalHint(plan))),
       },
     }),
   };

@@ -2,11 +2,12 @@
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { parse } from 'yaml';
-import { commandsUnder } from '../../../markdown.js';
+import { codeBlocks, commandsUnder } from '../../../markdown.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { runHere } from './quorate.js';
 
@@ -92,4 +93,28 @@ test('each example in a new plan works', async (t) => {
 test('--members sets the size of a local cluster', async (t) => {
   const { stdout } = await runHere(['init', '--members', '1', '--dry-run', '--dir', temporaryFolder(t)]);
   t.is(parse(stdout).members.length, 1);
+});
+
+interface ComposeService {
+  readonly env_file: string;
+  readonly networks: { readonly store: { readonly ipv4_address: string } };
+  readonly volumes: readonly string[];
+}
+
+test("the manual's Compose file has the addresses and files that the generated settings name", async (t) => {
+  const folder = temporaryFolder(t);
+  const page = readFileSync('docs/compose.md', 'utf8');
+  const words = /^quorate (init .*)/m.exec(page)?.[1]?.split(' ') ?? [];
+  t.like(await runHere([...words, '--dir', join(folder, 'quorate')]), { code: 0 });
+  const services = Object.values<ComposeService>(parse(codeBlocks(page, 'yaml').join('')).services);
+  t.is(services.length, 3);
+  for (const service of services) {
+    const settings = parseEnv(readFileSync(join(folder, service.env_file), 'utf8')) as Record<string, string>;
+    const sourceOf = (target?: string): string | undefined =>
+      service.volumes.map((volume) => volume.split(':')).find((parts) => parts[1] === target)?.[0];
+    t.is(settings.ETCD_LISTEN_PEER_URLS, `https://${service.networks.store.ipv4_address}:2380`);
+    t.is(sourceOf(settings.ETCD_DATA_DIR), settings.ETCD_NAME);
+    for (const [name, path] of Object.entries(settings))
+      if (name.endsWith('_FILE')) t.true(existsSync(join(folder, sourceOf(dirname(path)) ?? '', basename(path))), path);
+  }
 });

@@ -1,11 +1,11 @@
 import { join, resolve } from 'node:path';
 import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning, synchronizePortal } from '../../../access/records/synchronize.js';
-import { command, renderCommand } from '../../../errors/hints.js';
+import { command, renderHint } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
-import { startPortalWords } from '../../../operations/service-findings.js';
+import { startPortalHint } from '../../../operations/service-findings.js';
 import { authDisabledWarning, createPlanEditOptions } from '../../../operations/users/add.js';
 import { ownersOutsidePlan } from '../../../operations/users/name-owner.js';
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
@@ -93,9 +93,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   });
   const isRunning = hasPortalAnswered || (await isPortalRunning(plan, context));
   if (!isRunning)
-    terminal.warn(
-      `links do not work yet, because the portal must be running: ${renderCommand(startPortalWords(portal))}`,
-    );
+    terminal.warn(`links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan))}`);
   if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
   if (!complete) terminal.warn(portalUnreachableWarning());
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
