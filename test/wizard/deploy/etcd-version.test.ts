@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
 import * as z from 'zod';
+import { planFromAnswers } from '../../../wizard/cli/questions/answers.js';
 import { defaultEtcdVersion } from '../../../wizard/engine/etcd-versions.js';
 import { defaultPlan, type Plan } from '../../../wizard/plan/plan.js';
 import type { HostFacts } from '../../../wizard/runtime/hosts/facts.js';
@@ -35,3 +36,10 @@ const record = { certificates: '', settings: '', suffix: '', release: '3.5.21' }
 test.serial('an empty host of a new cluster gets the default etcd', downloads, {}, defaultEtcdVersion);
 test.serial('an empty host gets the recorded etcd of its cluster', downloads, { m1: record }, '3.5.21');
 test.serial('a cluster from before versions were recorded stays on etcd 3.5', downloads, { m1: 'digest' }, '3.5.33');
+
+test('a new plan for pods names the image of the default etcd', (t) => {
+  for (const run of ['static-pod', 'statefulset']) {
+    const { image } = planFromAnswers({ cluster: 'demo', engine: 'etcd', run }).plan.cluster;
+    t.true(image?.endsWith(`:v${defaultEtcdVersion}`), run);
+  }
+});

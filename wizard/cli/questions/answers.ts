@@ -1,4 +1,5 @@
 import { homedir } from 'node:os';
+import { newEtcdImage } from '../../engine/etcd-versions.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
@@ -142,6 +143,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
     podMember(name, namespace, index - 1),
   );
   const members: readonly Partial<NewMember>[] = run === 'statefulset' ? pods : membersOf(answers, facts);
+  const runsInPods = run === 'static-pod' || run === 'statefulset';
   const image = answers.engine === 'included' && answers.image !== undefined ? { image: answers.image } : {};
   // Without an instance, the member's release would replace this machine's own quorate command in /usr/local/bin.
   const needsInstance = run === 'systemd' && answers.engine === 'included' && members.some(({ local }) => local);
@@ -156,6 +158,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
       ...(filesOnly && { filesOnly }),
       ...(needsInstance && { instance: 'store' }),
       ...sshFields(answers),
+      ...(runsInPods && answers.engine === 'etcd' && { image: newEtcdImage }),
       ...(run === 'statefulset' && { ...image, kubernetes: { ...defaultKubernetes, namespace } }),
     },
     // A placeholder until the first member is known, so that every other rule can be checked already.
