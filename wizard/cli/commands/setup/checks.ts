@@ -1,7 +1,7 @@
 // Runs the checks that the wizard's questions depend on, and shows their progress.
 
-import { machine } from 'node:os';
 import { engineFor } from '../../../engine/engines.js';
+import { readLocalEtcd } from '../../../engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../../../engine/etcd-versions.js';
 import { WizardError } from '../../../errors/errors.js';
 import { findRenewalObstacles } from '../../../operations/upkeep/renewal.js';
@@ -53,15 +53,14 @@ export async function missingLocalEtcd(
 }
 
 async function canBuildImage(): Promise<boolean> {
-  const { checkOwnNode } = await import('../../../packaging/own-platform.js');
-  return checkOwnNode(machine()) === undefined;
+  const { findImageObstacle } = await import('../../../packaging/image.js');
+  return findImageObstacle() === undefined;
 }
 
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
   const { terminal } = context;
   const etcd = await missingLocalEtcd(plan, release);
-  if (etcd !== undefined)
-    await (await import('../../../packaging/etcd.js')).readEtcd(etcd, { ...context, architecture: undefined });
+  if (etcd !== undefined) await readLocalEtcd(etcd, context);
   if (runsLocally(plan)) return;
   terminal.progress('running the preflight checks');
   ignoreTypeAhead();
