@@ -2,11 +2,10 @@
 // Advice is destructive only if what was typed is, and never does the opposite.
 
 import { basename, dirname, join, resolve } from 'node:path';
-import { quoteShellIfNeeded } from '#templates/shell';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { accessTypes } from '../../plan/values.js';
-import { kitFiles, kitFolder, manifestFolder, membersFolder, planFile } from '../../workspace/layout.js';
+import { manifestFolder, membersFolder, planFile } from '../../workspace/layout.js';
 import { passwordVariable } from '../given-secrets.js';
+import { changePassword, changePermission, changeRoleOfUser, useEtcdctl, useKit } from './access-advice.js';
+import { addAddress, issueCertificate, renewCertificates, signRequest } from './certificate-advice.js';
 import { addMember, destroy, followLogs, restart, scale, start, stop, upgrade } from './member-advice.js';
 import { type Advice, editPlanStep, step } from './situation.js';
 
@@ -32,22 +31,6 @@ const all =
   (...parts: readonly Advice[]): Advice =>
   (situation) =>
     parts.flatMap((part) => part(situation));
-
-const sourceLine = (dir: string, user: string): string =>
-  `. ${quoteShellIfNeeded(join(dir, kitFiles(user).environment))}`;
-
-const useKit: Advice = ({ dir, operands, value, cluster }) => {
-  const names = [...operands, value('--user', '--as')];
-  const user = cluster.plan?.access.users.find(({ name }) => names.includes(name))?.name ?? rootUserAndRole;
-  return [
-    { text: `the client kit of ${user}, with endpoints, certificate and key, is ${join(dir, kitFolder(user))}` },
-    { text: `to use it in this shell: ${sourceLine(dir, user)}` },
-  ];
-};
-
-const useEtcdctl: Advice = ({ dir }) => [
-  { text: `use etcdctl for this, after loading a client kit: ${sourceLine(dir, rootUserAndRole)}` },
-];
 
 const generateFiles: Advice = ({ cluster, dir }) => {
   const text = 'to write systemd units and certificates without contacting a host (--static-pods for manifests)';
@@ -79,81 +62,10 @@ const usePlanFile =
     ];
   };
 
-/** etcdctl's `ROLE read KEY --prefix` is no synonym: it replaces the access to that range, and Quorate adds to it. */
-const changePermission =
-  (verb: 'add' | 'grant' | 'revoke'): Advice =>
-  (situation) => {
-    const [role = 'ROLE', ...others] = situation.operands;
-    const user = situation.cluster.plan?.access.users.find(({ name }) => others.includes(name));
-    if (user !== undefined && verb !== 'add') return [step(`to ${verb} the role`, `user ${verb}`, user.name, role)];
-    const typed = [
-      ...others,
-      ...accessTypes.filter((type) => situation.value(`--${type}`) !== undefined),
-      situation.value('--access', '--permission', '--perm'),
-    ];
-    const access = accessTypes.find((type) => typed.includes(type)) ?? (verb === 'revoke' ? 'readwrite' : 'read');
-    const prefix = others.find((word) => word !== access) ?? situation.value(`--${access}`) ?? 'PREFIX';
-    const isNew = verb === 'grant' && situation.cluster.plan?.access.roles.every(({ name }) => name !== role);
-    return [
-      step(
-        `for ${access} access to all keys with this prefix`,
-        isNew ? 'role add' : `role ${verb}`,
-        role,
-        `--${access}`,
-        prefix,
-      ),
-      editPlanStep(situation, "for a single key or a range, edit the role's permissions"),
-    ];
-  };
-
-const changeRoleOfUser =
-  (verb: 'grant' | 'revoke'): Advice =>
-  ({ operands, value }) => {
-    const user = value('--user') ?? operands[0] ?? 'USER';
-    return [step(`to ${verb} a role`, `user ${verb}`, user, value('--role', '--roles') ?? operands[1] ?? 'ROLE')];
-  };
-
-const changePassword: Advice = (situation) => {
-  const { cluster, dir, operands, apply } = situation;
-  const [name = 'NAME'] = operands;
-  const file = join(dir, kitFiles(name).password);
-  if (cluster.plan?.access.users.some((user) => user.name === name && user.password))
-    return [step(`write the new password to ${file}, then run`, apply)];
-  return [editPlanStep(situation, `to generate a password into ${file}, set "password: true" for ${name}`)];
-};
-
-const addAddress: Advice = (situation) => {
-  const name = situation.value('--san', '--add-san', '--dns', '--ip') ?? 'NAME';
-  return [editPlanStep(situation, `for another name in a member's certificate, give it "addresses: [${name}]"`)];
-};
-
-const issueCertificate: Advice = ({ operands, value }) => {
-  const name = value('--cn', '--name', '--user') ?? operands[0];
-  const more = value('--san');
-  return [
-    step('for a server', 'cert issue server', name ?? 'HOST', ...(more === undefined ? [] : [more])),
-    step('for an existing user (--days N sets the validity)', 'cert issue client', name ?? 'NAME'),
-    step('for a new user', 'user add', name ?? 'NAME', '--role', 'ROLE'),
-  ];
-};
-
-const signRequest: Advice = ({ operands, value }) => {
-  const file = value('--csr') ?? operands[0] ?? 'FILE';
-  return [
-    step('for a user (--until 30d limits the access)', 'user approve', file, '--role', value('--role') ?? 'ROLE'),
-    step('for a server', 'cert issue server --csr', file),
-  ];
-};
-
 const explainAccess = run('to test whether a user may read or write a key', 'access explain USER KEY');
 const showStatus = run('for the members, the leader, alarms, and whether auth is enabled', 'status');
 const listKeys: Advice = ({ operands }) => [
   step('to list keys', 'kv get --as root --keys-only --prefix', operands[0] ?? ''),
-];
-const renewCertificates: Advice = ({ operands }) => [
-  operands.length === 0
-    ? step('to renew all certificates now', 'cert renew --all')
-    : step('to renew the certificates of a user or member', 'cert renew', basename(operands[0] ?? '', '.crt')),
 ];
 
 /**
