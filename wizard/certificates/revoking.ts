@@ -161,7 +161,12 @@ export function findSameKeyCertificates(
   const others = ledgers.filter((ledger) => ledger.find(entry.serial) === undefined);
   const own = others.length === 0 ? undefined : findCertificatePem(ledgers, entry.serial);
   if (own === undefined) return [];
-  return [...selectFromLedgers(others, { now, subject: entry.subject })].filter((other) => {
+  return findValidWithKey(others, entry.subject, own, now);
+}
+
+/** @param own a certificate with that key, as PEM */
+export function findValidWithKey(ledgers: readonly Ledger[], subject: string, own: string, now: Date): LedgerEntry[] {
+  return [...selectFromLedgers(ledgers, { now, subject })].filter((other) => {
     const pem = stateOf(other, now) === 'issued' ? findCertificatePem(ledgers, other.serial) : undefined;
     return pem !== undefined && haveSameKey({ pem: own }, { pem });
   });

@@ -43,6 +43,9 @@ test('a certificate with less than 30 days left is reported as due, also in metr
 test('cert renew NAME renews only that certificate, and honours --days and --new-key', async (t) => {
   const cluster = await appliedCluster(t);
   const [key, user] = [read(cluster, `${server}.key`), serialOf(cluster, 'users/app/app.crt')];
+  const first = serialOf(cluster, `${server}.crt`);
+  await cluster.run(['cert', 'renew', 'm1/server']);
+  const withOldKey = [first, serialOf(cluster, `${server}.crt`)].map((serial) => serial.toLowerCase());
   const { code, stdout, stderr } = await cluster.run(['cert', 'renew', 'm1/server', '--new-key', '--days', '20']);
   t.is(code, 0, stderr);
   t.regex(stdout, /^m1\/server {2}expires /);
@@ -53,6 +56,7 @@ test('cert renew NAME renews only that certificate, and honours --days and --new
   const verified = await cluster.run(['cert', 'verify', '--json']);
   t.notRegex(verified.stdout, /"severity": "error"/);
   t.regex(stderr, /the old keys still work/);
+  t.deepEqual(/--reason superseded (.*) --dir/.exec(stderr)?.[1]?.split(' ').sort(), withOldKey.sort());
   t.notRegex(stderr, /copies/);
   await cluster.run(['cert', 'issue', 'proxy-client', 'gateway']);
   const all = await cluster.run(['cert', 'renew', '--all']);

@@ -12,6 +12,7 @@ import {
   selectCertificatesByName,
 } from '../../../certificates/renew/held.js';
 import { renewManagedCertificates as renewAll } from '../../../certificates/renew/renew.js';
+import { findValidWithKey } from '../../../certificates/revoking.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -20,6 +21,7 @@ import { type Member, type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
+import { withDirLedgers } from '../../../workspace/authority.js';
 import { issuedFolder, kitsFolder, membersFolder } from '../../../workspace/layout.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
@@ -76,25 +78,34 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
   for (const line of formatWarnings(remaining)) terminal.warn(line);
   if (chosen.length > 0 || (onHosts.length === 0 && remaining.every(({ advisory }) => advisory)))
     terminal.say(summary(chosen, plan, dryRun, onlyDue));
-  if (!dryRun) suggestNextSteps(context, chosen, given.newKey === true);
+  if (!dryRun) suggestNextSteps(context, chosen);
+  if (!dryRun && given.newKey === true) await suggestRevocation(context, chosen);
   return remote === undefined ? exitCodes.pending : exitCodes.done;
 }
 
 const maxNamesShown = 10;
 
-/** @param renewed with their previous certificates */
-function suggestNextSteps({ terminal }: Context, renewed: readonly ManagedCertificate[], newKey: boolean): void {
+function suggestNextSteps({ terminal }: Context, renewed: readonly ManagedCertificate[]): void {
   const copied = renewed
     .filter(({ artifact }) => [kitsFolder, issuedFolder('')].some((folder) => artifact.path.startsWith(`${folder}/`)))
     .map(({ name }) => name)
     .filter((name) => name !== rootUserAndRole);
   const names = copied.length > maxNamesShown ? pluralize(copied.length, 'certificate') : copied.join(', ');
   if (copied.length > 0) terminal.next(`copies are not renewed: give clients the new files of ${names}`);
-  if (newKey && renewed.some(({ standing }) => standing !== 'revoked' && standing !== 'expired'))
-    terminal.next(
-      'the old keys still work; once they are unused, revoke their certificates, whose serials cert list shows',
-      command('cert revoke SERIAL --reason superseded'),
-    );
+}
+
+/** Earlier renewals kept the key, so it may have several valid certificates. @param renewed with their previous ones */
+async function suggestRevocation(context: Context, renewed: readonly ManagedCertificate[]): Promise<void> {
+  const entries = await withDirLedgers(context, (ledgers) =>
+    renewed.flatMap(({ certificate }) =>
+      certificate ? findValidWithKey(ledgers, certificate.commonName, certificate.pem, context.now()) : [],
+    ),
+  );
+  if (entries.length === 0) return;
+  context.terminal.next(
+    'the old keys still work; once they are unused, revoke their certificates',
+    command('cert revoke --reason superseded', ...entries.map(({ serial }) => serial)),
+  );
 }
 
 /** The inventory, or its entries with these names. */
