@@ -92,6 +92,7 @@ async function compareWithFiles(
   if (changes.some(({ outcome }) => outcome === 'refused')) return code;
   if (!showsList) summarize(terminal, dir, { count, kept }, changes);
   else if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
+  if (offline === true && terminal.isOnScreen) terminal.say('the plan is valid');
   if (planned !== undefined && code === exitCodes.done && changes.length === 0)
     terminal.say(planned.unknown[0]?.message ?? 'no difference from the running cluster was found');
   return code;

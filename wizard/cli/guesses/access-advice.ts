@@ -4,21 +4,12 @@ import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { accessTypes } from '../../plan/values.js';
-import { kitFiles, kitFolder } from '../../workspace/layout.js';
-import type { Advice } from './situation.js';
-import { editPlanStep, step } from './situation.js';
+import { kitFiles, kitFolder, kitsFolder } from '../../workspace/layout.js';
+import type { Advice, Situation } from './situation.js';
+import { editPlanStep, step, withFlag } from './situation.js';
 
 const sourceLine = (dir: string, user: string): string =>
   `. ${quoteShellIfNeeded(join(dir, kitFiles(user).environment))}`;
-
-export const useKit: Advice = ({ dir, operands, value, cluster }) => {
-  const names = [...operands, value('--user', '--as')];
-  const user = cluster.plan?.access.users.find(({ name }) => names.includes(name))?.name ?? rootUserAndRole;
-  return [
-    { text: `the client kit of ${user}, with endpoints, certificate and key, is ${join(dir, kitFolder(user))}` },
-    { text: `to use it in this shell: ${sourceLine(dir, user)}` },
-  ];
-};
 
 export const useEtcdctl: Advice = ({ dir }) => [
   { text: `use etcdctl for this, after loading a client kit: ${sourceLine(dir, rootUserAndRole)}` },
@@ -31,13 +22,7 @@ export const changePermission =
     const [role = 'ROLE', ...others] = situation.operands;
     const user = situation.cluster.plan?.access.users.find(({ name }) => others.includes(name));
     if (user !== undefined && verb !== 'add') return [step(`to ${verb} the role`, `user ${verb}`, user.name, role)];
-    const typed = [
-      ...others,
-      ...accessTypes.filter((type) => situation.value(`--${type}`) !== undefined),
-      situation.value('--access', '--permission', '--perm'),
-    ];
-    const access = accessTypes.find((type) => typed.includes(type)) ?? (verb === 'revoke' ? 'readwrite' : 'read');
-    const prefix = others.find((word) => word !== access) ?? situation.value(`--${access}`) ?? 'PREFIX';
+    const { access = verb === 'revoke' ? 'readwrite' : 'read', prefix = 'PREFIX' } = typedPermission(situation);
     const isNew = verb === 'grant' && situation.cluster.plan?.access.roles.every(({ name }) => name !== role);
     return [
       step(
@@ -51,13 +36,6 @@ export const changePermission =
     ];
   };
 
-export const changeRoleOfUser =
-  (verb: 'grant' | 'revoke'): Advice =>
-  ({ operands, value }) => {
-    const user = value('--user') ?? operands[0] ?? 'USER';
-    return [step(`to ${verb} a role`, `user ${verb}`, user, value('--role', '--roles') ?? operands[1] ?? 'ROLE')];
-  };
-
 export const changePassword: Advice = (situation) => {
   const { cluster, dir, operands, apply } = situation;
   const [name = 'NAME'] = operands;
@@ -65,4 +43,109 @@ export const changePassword: Advice = (situation) => {
   if (cluster.plan?.access.users.some((user) => user.name === name && user.password))
     return [step(`write the new password to ${file}, then run`, apply)];
   return [editPlanStep(situation, `to generate a password into ${file}, set "password: true" for ${name}`)];
+};
+
+/** Names root's kit only if no user was typed, because the answer may be sent to a colleague. */
+export const useKit: Advice = ({ dir, operands, value, cluster }) => {
+  const typed = [...operands, value('--user', '--as') ?? []].flat();
+  const known = [rootUserAndRole, ...(cluster.plan?.access.users.map(({ name }) => name) ?? [])];
+  const user = typed.length === 0 ? rootUserAndRole : known.find((name) => typed.includes(name));
+  if (user === undefined)
+    return [
+      step(
+        `each user's endpoints, certificate and key are in ${join(dir, kitFolder('NAME'))}; for the names`,
+        'user list',
+      ),
+    ];
+  return [
+    { text: `the client kit of ${user}, with endpoints, certificate and key, is ${join(dir, kitFolder(user))}` },
+    { text: `to use it in this shell: ${sourceLine(dir, user)}` },
+  ];
+};
+
+export const exportKit: Advice = (situation) => {
+  const { dir, operands, value, cluster } = situation;
+  const [name = 'NAME'] = operands;
+  if (operands.length > 0 && name !== rootUserAndRole && !cluster.plan?.access.users.some((user) => user.name === name))
+    return [step(`the plan has no user ${name}`, 'user list')];
+  const format = value('--format');
+  const options = ['--namespace', '--out'].flatMap((flag) => withFlag(flag, value(flag)));
+  if (format !== undefined) return [step('for another format', 'cert export', name, '--format', format, ...options)];
+  const [archive, folder, kit] = [`${name}.tar.gz`, join(dir, kitsFolder), name].map(quoteShellIfNeeded);
+  return [
+    { text: `to pack the client kit, which has the private key: (umask 077; tar -czf ${archive} -C ${folder} ${kit})` },
+    step('for a Kubernetes Secret, or with pkcs12 for Java', 'cert export', name, '--format', 'k8s-secret'),
+  ];
+};
+
+/** The access type and the prefix, however they were typed after the first argument. */
+function typedPermission({ operands, value, has }: Situation): Record<'access' | 'prefix', string | undefined> {
+  const others = operands.slice(1);
+  const typed = [...others, value('--access', '--permission', '--perm')];
+  const access = accessTypes.find((type) => typed.includes(type) || has(`--${type}`));
+  return { access, prefix: others.find((word) => word !== access) ?? value(`--${access}`, '--prefix') };
+}
+
+/** Permissions belong to roles, so this proposes one that is named after the user. */
+export const grantThroughRole: Advice = (situation) => {
+  const { users = [], roles = [] } = situation.cluster.plan?.access ?? {};
+  const [name = 'NAME'] = situation.operands;
+  const { access = 'read', prefix = 'PREFIX' } = typedPermission(situation);
+  // Others may hold an existing role of that name.
+  const role = roles.some((each) => each.name === `${name}-${access}`) ? 'NEW_ROLE' : `${name}-${access}`;
+  const exists = users.some((user) => user.name === name);
+  return [
+    step('permissions belong to a role, so create one', 'role add', role, `--${access}`, prefix),
+    exists
+      ? step('then grant it', 'user grant', name, role)
+      : step('then add the user', 'user add', name, '--role', role),
+  ];
+};
+
+export const grantRole: Advice = (situation) => {
+  const { operands, value } = situation;
+  const { access, prefix } = typedPermission(situation);
+  if (access !== undefined && prefix !== undefined) return grantThroughRole(situation);
+  const user = value('--user') ?? operands[0] ?? 'USER';
+  return [step('to grant a role', 'user grant', user, value('--role', '--roles') ?? operands[1] ?? 'ROLE')];
+};
+
+/** For a permission instead of a role, it names the user's roles that have this prefix. */
+export const revokeRole: Advice = (situation) => {
+  const { operands, value, cluster } = situation;
+  const user = value('--user') ?? operands[0] ?? 'USER';
+  const { access, prefix } = typedPermission(situation);
+  if (prefix === undefined || (access === undefined && !prefix.includes('/')))
+    return [step('to revoke a role', 'user revoke', user, value('--role', '--roles') ?? operands[1] ?? 'ROLE')];
+  const { users = [], roles = [] } = cluster.plan?.access ?? {};
+  const held = users.find(({ name }) => name === user)?.roles ?? [];
+  const granting = roles.filter(
+    ({ name, permissions }) =>
+      held.includes(name) && permissions.some((each) => 'prefix' in each && each.prefix === prefix),
+  );
+  if (granting.length === 0) return [step('to find the role that allows it', 'access explain', user, prefix)];
+  return granting.map(({ name }) =>
+    step(`to revoke the role ${name}, which covers ${prefix}`, 'user revoke', user, name),
+  );
+};
+
+/** Certificates are only mentioned if nothing narrower than a name was typed. */
+export const revokeAccess: Advice = (situation) => {
+  const { operands, has } = situation;
+  const isNarrower = operands.length > 1 || has('--role', '--roles', ...accessTypes.map((type) => `--${type}`));
+  const ofCertificates = step('to revoke certificates, permanently', 'cert revoke', operands[0] ?? 'NAME');
+  return [...revokeRole(situation), ...(isNarrower ? [] : [ofCertificates])];
+};
+
+export const explainAccess: Advice = ({ operands, value, cluster }) => {
+  const planned = cluster.plan?.access.users.find(({ name }) => operands.includes(name))?.name;
+  const key = operands.find((word) => word.includes('/')) ?? 'KEY';
+  return [
+    step(
+      'to test whether a user may read or write a key',
+      'access explain',
+      value('--as', '--user') ?? planned ?? 'USER',
+      key,
+    ),
+  ];
 };

@@ -4,10 +4,28 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { manifestFolder, membersFolder, planFile } from '../../workspace/layout.js';
 import { passwordVariable } from '../given-secrets.js';
-import { changePassword, changePermission, changeRoleOfUser, useEtcdctl, useKit } from './access-advice.js';
-import { addAddress, issueCertificate, renewCertificates, signRequest } from './certificate-advice.js';
+import {
+  changePassword,
+  changePermission,
+  explainAccess,
+  exportKit,
+  grantRole,
+  grantThroughRole,
+  revokeAccess,
+  revokeRole,
+  useEtcdctl,
+  useKit,
+} from './access-advice.js';
+import {
+  addAddress,
+  issueCertificate,
+  renewCertificates,
+  replaceKey,
+  rotateCertificates,
+  signRequest,
+} from './certificate-advice.js';
 import { addMember, destroy, followLogs, restart, scale, start, stop, upgrade } from './member-advice.js';
-import { type Advice, editPlanStep, step } from './situation.js';
+import { type Advice, editPlanStep, step, withFlag } from './situation.js';
 
 /** Advice that is always the same. */
 const run =
@@ -41,11 +59,25 @@ const generateFiles: Advice = ({ cluster, dir }) => {
   return [step(`the members' files are in ${folder}; to update them after an edit of the plan`, 'apply')];
 };
 
-const createCluster = all(
-  run('for a cluster on this machine', 'init'),
-  run('to install one on servers over SSH', 'init HOST…'),
-  run('to only write the files for servers', 'init HOST… --files-only'),
-);
+const createCluster: Advice = ({ value, has }) => {
+  const hosts = value('--hosts', '--host', '--servers')?.split(',');
+  const options = ['--name', '--engine'].flatMap((flag) => withFlag(flag, value(flag)));
+  const words = [...(hosts ?? ['HOST…']), ...options];
+  const files = step('to only write the files for servers', 'init', ...words, '--files-only');
+  if (has('--files-only')) return [files];
+  const local = hosts === undefined ? [step('for a cluster on this machine', 'init', ...options)] : [];
+  return [...local, step('to install one on servers over SSH', 'init', ...words), files];
+};
+
+const keepBackups: Advice = (situation) => {
+  const keep = situation.value('--keep', '--retain', '--retention') ?? 'N';
+  return [editPlanStep(situation, `for the number of backups, set "upkeep: { backups: { keep: ${keep} } }"`)];
+};
+
+const scheduleUpkeep: Advice = (situation) => [
+  step('for daily backups and certificate renewal', 'upkeep --install'),
+  ...(situation.has('--keep', '--retain', '--retention') ? keepBackups(situation) : []),
+];
 
 const usePlanFile =
   (name: 'plan' | 'apply'): Advice =>
@@ -62,7 +94,6 @@ const usePlanFile =
     ];
   };
 
-const explainAccess = run('to test whether a user may read or write a key', 'access explain USER KEY');
 const showStatus = run('for the members, the leader, alarms, and whether auth is enabled', 'status');
 const listKeys: Advice = ({ operands }) => [
   step('to list keys', 'kv get --as root --keys-only --prefix', operands[0] ?? ''),
@@ -139,7 +170,8 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
 
   // Access
   ['env, output, login, connect, shell, kubeconfig, credentials, kit, whoami', useKit],
-  ['user env, user export, user credentials, user config, user bundle, user kubeconfig', useKit],
+  ['user env, user credentials, user config, user kubeconfig', useKit],
+  ['user export, user bundle, user pack', exportKit],
   ['auth, can-i, access check, access test, user check, user can', explainAccess],
   ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
   ['auth disable', all(say('Quorate keeps auth enabled, and has no command that disables it'), explainAccess)],
@@ -148,14 +180,12 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['role add …, role add --prefix, role add --access, role add --permission', changePermission('add')],
   ['role grant-permission, role grant …, role grant --prefix, role update, role edit', changePermission('grant')],
   ['role revoke-permission, role revoke …, role revoke --prefix', changePermission('revoke')],
-  ['grant, access grant, user grant …, user grant --role, user update, user edit', changeRoleOfUser('grant')],
+  ['grant, access grant, user grant …, user grant --role, user update, user edit', grantRole],
+  ['user grant --read, user grant --write, user grant --readwrite, user grant --prefix', grantThroughRole],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
-  ['user revoke --role, user disable, user lock', changeRoleOfUser('revoke')],
-  ['revoke, user revoke …', all(changeRoleOfUser('revoke'), runOn('to revoke certificates', 'cert revoke', 'NAME'))],
-  [
-    'user add --read, user add --write, user add --readwrite, user add --prefix',
-    run('permissions belong to a role, which --role then names', 'role add ROLE --read PREFIX'),
-  ],
+  ['access revoke, user revoke --role, user revoke --prefix, user disable, user lock', revokeRole],
+  ['revoke, user revoke …', revokeAccess],
+  ['user add --read, user add --write, user add --readwrite, user add --prefix, user add --access', grantThroughRole],
   [
     'user rename',
     ({ operands }) => [
@@ -189,8 +219,9 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['issue, cert add, cert generate, ca certificate', issueCertificate],
   ['sign, approve, cert sign, cert approve, ca sign, user sign', signRequest],
   ['csr, cert request, cert csr', run('to create a key and a certificate signing request', 'user request NAME')],
-  ['renew, rotate, cert rotate, ca renew, cert renew --force', renewCertificates],
-  ['cert rekey, ca rekey, user rotate', runOn('for a new key and certificate', 'cert renew --new-key', 'NAME')],
+  ['rotate, cert rotate', rotateCertificates],
+  ['renew, ca renew, cert renew --force', renewCertificates],
+  ['cert rekey, ca rekey, user rotate, cert renew --revoke, cert renew --revoke-old', replaceKey],
   ['cert renew --san, cert renew --add-san, cert renew --dns, cert renew --ip, cert add-san, cert update', addAddress],
   ['cert --not-after, cert --ttl, cert --validity', say('cert issue and cert renew take the validity as --days N')],
   [
@@ -222,19 +253,9 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['ca health, ca list, ca status', run('for the CA and what it has issued', 'cert list')],
   ['ca import', run('to use an existing CA', 'cert ca-import CERTIFICATE KEY')],
   ['ca rotate, rotate-ca', run("to replace the CA and all certificates, which can't be undone", 'cert rotate-ca')],
-  [
-    'schedule, snapshot schedule, snapshot enable, snapshot save --schedule, cert renew --daemon',
-    run('for daily backups and certificate renewal', 'upkeep --install'),
-  ],
-  [
-    'snapshot list',
-    ({ dir, cluster }) => [
-      step(
-        `daily backups are in ${resolve(dir, cluster.plan?.upkeep?.backups?.folder ?? 'backups')}; for the last one`,
-        'upkeep --status',
-      ),
-    ],
-  ],
+  ['schedule, snapshot schedule, snapshot enable, snapshot save --schedule, cert renew --daemon', scheduleUpkeep],
+  ['--keep, --retain, --retention, snapshot prune', keepBackups],
+  ['undelete, kv undelete', run('to put deleted keys back from a backup', 'snapshot restore FILE --prefix PREFIX')],
 ];
 
 export const adviceTable: ReadonlyMap<string, Advice> = new Map(

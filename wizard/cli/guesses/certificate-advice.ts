@@ -32,3 +32,13 @@ export const renewCertificates: Advice = ({ operands }) => [
     ? step('to renew all certificates now', 'cert renew --all')
     : step('to renew the certificates of a user or member', 'cert renew', basename(operands[0] ?? '', '.crt')),
 ];
+
+/** A renewal alone keeps the key, and leaves the old certificate valid. */
+export const replaceKey: Advice = ({ operands: [name = 'NAME'], has }) => {
+  const renew = step('for a new key and certificate', 'cert renew --new-key', name);
+  if (!has('--revoke', '--revoke-old')) return [renew];
+  return [step('first revoke the present certificates, permanently', 'cert revoke', name), renew];
+};
+
+export const rotateCertificates: Advice = (situation) =>
+  situation.operands.length === 0 ? renewCertificates(situation) : replaceKey(situation);

@@ -7,6 +7,7 @@ import { adviceTable } from './advice.js';
 import {
   findCommand,
   firstWords,
+  flagOf,
   flagsOf,
   isOption,
   type Line,
@@ -76,6 +77,7 @@ async function advise({ line, dir, interactive }: Attempt, keys: readonly string
     dir,
     operands: argumentsOf(line).slice(name.split(' ').length),
     apply: interactive ? 'apply' : 'apply --live --yes',
+    has: (...flags) => line.rest.some((arg) => flags.includes(flagOf(arg))),
     value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],
   });
   return steps.map((each) => withConnection(each, line));

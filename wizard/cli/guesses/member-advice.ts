@@ -84,7 +84,7 @@ export const destroy = forOwnMembers((situation, plan) => {
   const dataDirs = [plan.cluster, ...plan.members].flatMap(({ dataDir }) => dataDir ?? []);
   return [
     step('stop the members', 'down'),
-    { text: `then delete ${[dir, ...dataDirs].join(' and ')}; the data and the CA are lost permanently` },
+    { text: `then delete the folder ${[dir, ...dataDirs].join(' and ')}; the data and the CA are lost permanently` },
   ];
 });
 

@@ -14,7 +14,8 @@ export type Cluster =
   | { readonly mode: 'none'; readonly plan?: undefined }
   | {
       readonly mode: Plan['cluster']['run'] | 'deployed';
-      readonly plan: Plan /** Of local members that run, by name. */;
+      readonly plan: Plan;
+      /** Of local members that run, by name. */
       readonly pids: ReadonlyMap<string, number | undefined>;
     };
 
@@ -25,6 +26,8 @@ export interface Situation {
   readonly operands: readonly string[];
   /** The command that puts an edit of the plan into effect. */
   readonly apply: string;
+  /** Whether any of these options was typed. */
+  has(...flags: readonly string[]): boolean;
   /** The value of the first of these options that has one. */
   value(...flags: readonly string[]): string | undefined;
 }
@@ -51,3 +54,6 @@ export async function readCluster(dir: string): Promise<Cluster> {
   const isDeployed = await runtimeFor(plan).driver.isDeployed(dir);
   return { plan, pids: new Map(pids), mode: isDeployed ? 'deployed' : plan.cluster.run };
 }
+
+export const withFlag = (flag: string, value: string | undefined): string[] =>
+  value === undefined ? [] : [flag, value];

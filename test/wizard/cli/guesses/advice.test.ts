@@ -15,12 +15,17 @@ import { parseOnly } from './parse.js';
 const modes = ['none', 'deployed', ...runModes] as const;
 type Mode = (typeof modes)[number];
 
+const access = `access:
+  roles: [{ name: notes, permissions: [{ access: write, prefix: /notes/ }] }]
+  users: [{ name: bea, roles: [notes] }]
+`;
+
 async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promise<string> {
   const dir = temporaryFolder(t);
   if (mode === 'none') return dir;
   const member = mode === 'statefulset' ? 'name: demo-0, host: demo-0.demo.default.svc' : 'name: m1, host: 127.0.0.1';
   const cluster = `name: demo, engine: ${engine}, run: ${mode === 'deployed' ? 'systemd' : mode}`;
-  writeFileSync(join(dir, 'quorate.yaml'), `version: 1\ncluster: { ${cluster} }\nmembers: [{ ${member} }]\n`);
+  writeFileSync(join(dir, 'quorate.yaml'), `version: 1\ncluster: { ${cluster} }\nmembers: [{ ${member} }]\n${access}`);
   if (mode === 'deployed') await withLock(dir, {}, () => addDeployedMembers(dir, ['m1']));
   return dir;
 }
@@ -37,7 +42,7 @@ for (const mode of modes)
       t.is(cluster.mode, mode);
       for (const [typed, advice] of adviceTable)
         for (const operands of [[], ['m1'], ['r', 'read', '/p']]) {
-          const steps = advice({ cluster, dir, operands, apply: 'apply', value: () => undefined });
+          const steps = advice({ cluster, dir, operands, apply: 'apply', has: () => false, value: () => undefined });
           t.not(steps.length, 0, typed);
           for (const words of steps.flatMap(({ command }) => (command === undefined ? [] : [command]))) {
             const line = words.join(' ');
@@ -61,7 +66,7 @@ test('no advice is hidden by a command, an option or a synonym', (t) => {
 });
 
 const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
-  ['local', 'destroy', /^stop the members: quorate down --dir DIR\nthen delete DIR;/],
+  ['local', 'destroy', /^stop the members: quorate down --dir DIR\nthen delete the folder DIR;/],
   ['deployed', 'delete cluster demo', /: quorate deploy --remove --dir DIR$/],
   ['deployed', 'destroy -target=m1', /: quorate member remove m1 --dir DIR$/],
   ['external', 'destroy', /^Quorate does not run the members of demo/],
@@ -80,11 +85,26 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'get users', /quorate user list --dir DIR\n.*quorate kv get users --dir DIR$/],
   ['local', 'alarm list --endpoints=https://a:1', /quorate status --endpoints https:\/\/a:1 /],
   ['local', 'env', /: \. DIR\/users\/root\/root.env$/],
+  ['local', 'user export ann', /^the plan has no user ann(?!.*root)/s],
+  ['local', 'credentials ann', /^each user's endpoints(?!.*root)/s],
+  ['local', 'user export bea', /tar -czf bea.tar.gz -C DIR\/users bea\)\n/],
+  ['local', 'user export bea --format k8s-secret --namespace a', /cert export bea --format k8s-secret --namespace a /],
+  [
+    'local',
+    'user add ann --prefix /a/ --readwrite',
+    /role add ann-readwrite --readwrite \/a\/ .*\n.*user add ann --role ann-readwrite/,
+  ],
+  ['local', 'grant bea write /a/', /role add bea-write --write \/a\/ .*\n.*user grant bea bea-write/],
+  ['local', 'revoke bea write /notes/', /^.*: quorate user revoke bea notes --dir DIR$/],
+  ['local', 'auth can-i put /a/x --as bea', /access explain bea \/a\/x /],
+  ['local', 'certs rotate bea --revoke-old', /cert revoke bea .*\n.*cert renew --new-key bea /],
+  ['local', 'backup schedule daily --keep 7', /upkeep --install .*\n.*backups: \{ keep: 7 \}/],
+  ['none', 'init --name prod --hosts a,b --files-only', /^.*: quorate init a b --name prod --files-only --dir DIR$/],
   ['none', 'generate systemd', /quorate init HOST… --files-only --dir DIR$/],
   ['local', 'render', /--files-only --dir NEW_FOLDER$/],
   ['none', 'apply -f p.yaml', /quorate init --answers p.yaml --dir DIR$/],
-  ['local', 'user add ann', /^add --role ROLE, with one of root;/],
-  ['local', 'deploy --remove', /^stop the members: quorate down --dir DIR; then delete DIR;/],
+  ['local', 'user add ann', /^add --role ROLE, with one of notes, root;/],
+  ['local', 'deploy --remove', /^stop the members: quorate down --dir DIR; then delete the folder DIR;/],
   ['none', 'deploy --version 3.6.1', /--etcd VERSION$/],
   ['none', 'snapshot save --out a.db', /^omit --out/],
   ['none', 'invite ann --expires 1h', /^--for 2h limits the link/],
@@ -114,4 +134,9 @@ test('down says that it has not stopped members on servers', async (t) => {
   const { code, stderr } = await runHere(['down', '--dir', await folderIn(t, 'systemd')]);
   t.is(code, 0);
   t.regex(stderr, /were not stopped.*\nhint: on each host: sudo systemctl stop etcd\n$/);
+});
+
+test('a size with a unit gets its number of bytes as a hint', async (t) => {
+  const dir = await folderIn(t, 'local', 'included, settings: { quota-backend-bytes: 4GiB }');
+  t.regex((await runHere(['plan', '--dir', dir])).stderr, /write it in bytes: 4294967296/);
 });

@@ -53,7 +53,9 @@ export async function exportCertificate(context: Context, given: Options<'cert e
     });
   for (const path of paths) terminal.result(terminal.path(path));
   const secret = files.some((file) => file.secret) ? '; it contains the private key, so keep it safe' : '';
-  terminal.say(`exported ${what} as ${format}${secret}`);
+  terminal.say(`exported ${what} as ${format} to ${terminal.path(destination)}${secret}`);
+  if (single && out === undefined && !terminal.stdoutIsTerminal)
+    terminal.hint('stdout has only the path; for the content, add --out -');
 }
 
 const folderFor = (what: string, format: ExportFormat): string => (format === 'kubeadm' ? `${what}-pki` : '.');

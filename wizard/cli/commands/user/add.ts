@@ -14,7 +14,7 @@ import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../..
 import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
 import { formatNames } from '../../../operations/users/reconcile-report.js';
 import { rootUserAndRole, type User } from '../../../plan/plan.js';
-import { kitFolder } from '../../../workspace/layout.js';
+import { kitFiles, kitFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
@@ -98,6 +98,7 @@ function sayAdded({ terminal, dir }: Context, { user, plan, store, others }: Add
       : `created the client kit of ${user.name}:`,
   );
   terminal.snippet([terminal.path(join(dir, kitFolder(user.name)))]);
+  if (user.password) terminal.say(`the generated password is in ${basename(kitFiles(user.name).password)} there`);
   if (store.reached) store.done.forEach(terminal.detail);
   else terminal.say(notInStoreHint(user.name, plan, store.reason));
   for (const line of describeCertificatesOutsideKit(user.name, others)) terminal.say(line);
