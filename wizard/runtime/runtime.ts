@@ -60,6 +60,8 @@ export interface RuntimeTexts {
   readonly afterMove: string | undefined;
   /** The command that starts the members on restored data. */
   readonly startRestored: string;
+  /** For members in a Kubernetes cluster: kubectl with their context and namespace. */
+  readonly kubectl?: string;
   /** What an alert suggests for a member that is down. */
   restartMember(): string;
   /** The hint for members that do not reload new certificates. */

@@ -5,7 +5,7 @@ import { quoteShellIfNeeded } from '#templates/shell';
 import type { NextStep } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
-import { kubectlCommand } from '../../runtime/statefulset/kubectl.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { manifestFolder, planFile, runFolder } from '../../workspace/layout.js';
 import { type Advice, editPlanStep, type Situation, step } from './situation.js';
 
@@ -23,6 +23,8 @@ const forOwnMembers =
 
 const namedMembers = ({ operands }: Situation, { members }: Plan): readonly string[] =>
   members.map(({ name }) => name).filter((name) => operands.includes(name));
+
+const kubectlCommand = (plan: Plan): string => runtimeFor(plan).texts.kubectl ?? 'kubectl';
 
 const manifestMoves = {
   start: "put the member's manifest into /etc/kubernetes/manifests",

@@ -100,6 +100,7 @@ function textsOf(plan: Plan): RuntimeTexts {
     start: apply('DIR'),
     afterMove: undefined,
     startRestored: `copy these folders into the volumes, as docs/statefulset.md describes, then run ${command('bootstrap')}`,
+    kubectl,
     restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
     reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,
     addToStore: (reason) => `start the cluster, then run ${command('bootstrap')} (${reason})`,

@@ -73,7 +73,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'restart', /quorate down --dir DIR\n.*quorate up --detach --dir DIR$/],
   ['deployed', 'restart member m1', /: quorate deploy --restart m1 --dir DIR$/],
   ['systemd', 'restart', /^on each host, one at a time: sudo systemctl restart etcd$/],
-  ['statefulset', 'rollout restart', /kubectl .*rollout restart statefulset\/demo$/],
+  ['statefulset', 'rollout restart', /kubectl .*default rollout restart statefulset\/demo$/],
   ['deployed', 'stop', /^on each host: sudo systemctl stop etcd$/],
   ['static-pod', 'down m1', /^on the host of m1: move the member's manifest out/],
   ['local', 'auth disable', /^Quorate keeps auth enabled(?!.*bootstrap)/s],
