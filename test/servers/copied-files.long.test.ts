@@ -24,6 +24,8 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
   await admin.done('apply', '--live', '--yes');
   t.deepEqual([await app('put', '/app/a', '1'), await app('put', '/other', '1')], ['OK', 'refused']);
 
+  t.regex((await admin.quorate('status')).stderr, /not renewed on the hosts automatically.*upkeep has saved none/s);
+
   const before = await stateOf(server);
   await edit('name: demo', 'name: demo, settings: { max-txn-ops: 64 }');
   await edit('readwrite', 'read');
@@ -31,9 +33,10 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
     ['apply', '--live', '--yes'],
     ['plan', '--live'],
   ]) {
-    const { code, stderr } = await admin.quorate(...words, '--debug');
+    const { code, stdout, stderr } = await admin.quorate(...words, '--debug');
     t.is(code, 2, stderr);
-    t.regex(stderr, /left to you: member m1: needs its new files, and a restart\nhint: .*copy .*members\/m1/);
+    t.regex(stdout, /! member m1 +needs its new files, and a restart/);
+    t.regex(stderr, /^hint: .*copy .*members\/m1/m);
     t.notRegex(stderr, /\bssh\b/);
   }
   t.is(await stateOf(server), before);

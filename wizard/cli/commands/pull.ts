@@ -8,7 +8,7 @@ import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../oper
 import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../operations/sharing/pull.js';
 import { type AgeIdentity, readIdentity } from '../../packaging/age.js';
 import { sshArgumentSchema } from '../../plan/operation-schema.js';
-import { standalonePlan } from '../../plan/plan.js';
+import { isFilesOnly, standalonePlan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { escapeInvisible, pluralize } from '../../text/shown.js';
 import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../workspace/dir-copy.js';
@@ -61,6 +61,7 @@ export async function pullIfOutdated(context: Context, keyFile: string): Promise
   const identity = await readIdentity(resolve(keyFile));
   const fingerprints = await trustedFingerprints(context.dir, undefined, identity.comments);
   const plan = await readPlan(context);
+  if (isFilesOnly(plan)) return false;
   const copies = await fetchLatestDirCopies(context, plan, plan.members, fingerprints);
   const last = await readLastDirCopy(context.dir);
   const isNewer = ({ header }: LatestDirCopies[number]): boolean =>
@@ -82,6 +83,8 @@ export async function pullCommand(
   const identity = await readIdentity(resolve(keyFile));
   const fingerprints = await trustedFingerprints(dir, fingerprint, identity.comments);
   const plan = from === undefined ? await findPlan(context) : undefined;
+  if (host === undefined && plan !== undefined && isFilesOnly(plan))
+    throw usageError('with cluster.filesOnly, the hosts have no current copy', 'add --from with the backups');
   const hosts = host === undefined ? plan?.members : [{ name: host, host }];
   if (from === undefined && hosts === undefined)
     throw usageError(
