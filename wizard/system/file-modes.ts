@@ -2,9 +2,8 @@
 
 import { mkdtempSync, rmdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Finding } from '../errors/finding.js';
 
-export const ignoredModes: Finding = {
+export const ignoredModes = {
   what: 'its file system ignores permissions, so the keys are not private',
   hint: 'move it to another one; on WSL, from /mnt to your Linux home',
 };
