@@ -9,7 +9,12 @@ export {
   snapshotStatus,
   summarizeSnapshot,
 } from './maintenance/index.js';
-export { listSnapshotKeys, readSnapshotEntries, type SnapshotEntry, type SnapshotKey } from './maintenance/snapshot-keys.js';
+export {
+  listSnapshotKeys,
+  readSnapshotEntries,
+  type SnapshotEntry,
+  type SnapshotKey,
+} from './maintenance/snapshot-keys.js';
 export { readSnapshotMembers, type SnapshotMember } from './maintenance/snapshot-members.js';
 export {
   type LastEntry,

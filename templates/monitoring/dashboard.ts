@@ -37,7 +37,11 @@ function figures(monitored: MonitoredCluster): readonly Panel[] {
       title: 'Members that respond',
       description: `Of ${count}. The cluster needs a majority of them.`,
       unit: 'none',
-      thresholds: [{ color: 'red', value: null }, { color: 'orange', value: Math.floor(count / 2) + 1 }, { color: 'green', value: count }],
+      thresholds: [
+        { color: 'red', value: null },
+        { color: 'orange', value: Math.floor(count / 2) + 1 },
+        { color: 'green', value: count },
+      ],
       queries: { members: `sum(up${members})` },
     },
     {
@@ -52,14 +56,21 @@ function figures(monitored: MonitoredCluster): readonly Panel[] {
       title: 'Age of the latest backup',
       description: 'quorate upkeep saves backups.',
       unit: 's',
-      thresholds: [{ color: 'green', value: null }, { color: 'red', value: 2 * backupEveryHours * hourSeconds }],
+      thresholds: [
+        { color: 'green', value: null },
+        { color: 'red', value: 2 * backupEveryHours * hourSeconds },
+      ],
       queries: { age: `time() - max(${ofUpkeep('backup_timestamp_seconds')})` },
     },
     {
       title: 'Next certificate expires in',
       description: 'quorate upkeep renews certificates when a third of their lifetime is left.',
       unit: 's',
-      thresholds: [{ color: 'red', value: null }, { color: 'orange', value: 7 * daySeconds }, { color: 'green', value: 30 * daySeconds }],
+      thresholds: [
+        { color: 'red', value: null },
+        { color: 'orange', value: 7 * daySeconds },
+        { color: 'green', value: 30 * daySeconds },
+      ],
       queries: { 'time left': `min(${ofUpkeep('certificate_not_after_timestamp_seconds')}) - time()` },
     },
   ];
@@ -170,7 +181,14 @@ const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): 
       w: pageWidth / perLine,
       h: height,
     },
-    fieldConfig: { defaults: { unit, ...(type === 'timeseries' && { min: 0 }), ...(thresholds && { thresholds: { mode: 'absolute', steps: thresholds } }) }, overrides: [] },
+    fieldConfig: {
+      defaults: {
+        unit,
+        ...(type === 'timeseries' && { min: 0 }),
+        ...(thresholds && { thresholds: { mode: 'absolute', steps: thresholds } }),
+      },
+      overrides: [],
+    },
     ...(type === 'stat' && {
       options: { reduceOptions: { calcs: ['lastNotNull'] }, textMode: showsName === true ? 'name' : 'value' },
     }),

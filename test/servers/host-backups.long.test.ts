@@ -44,9 +44,9 @@ for (const engine of engineNames)
       t.true(recovery.includes(onHost.name), recovery);
       t.is(await app('get', '/app/recent'), '/app/recent\nkept');
       t.false(existsSync(join(dir, 'run/fetched')));
-  
-    await host.run(`mount -o remount,size=450m ${data}`);
-    t.regex(await done('recover'), /m1: only [\d.]+ MB are free/);
+
+      await host.run(`mount -o remount,size=450m ${data}`);
+      t.regex(await done('recover'), /m1: only [\d.]+ MB are free/);
       await host.run('systemctl start quorate-upkeep.service || true');
       t.regex(await done('status'), /m1: .*only [\d.]+ MB are free/);
 
