@@ -119,7 +119,7 @@ judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => 
     ['init 127.0.0.1 --files-only --etcd 3.6.0', 2, /installs no programs/],
     ['init 127.0.0.1 --files-only --members 3', 2, /differs from the number of hosts/],
     ['init --members 2 --yes', 2, /not 1, 3, 5 or 7/],
-    ['--yes statsu', 2, /no command "statsu"/],
+    ['--yes statsu', 2, /unexpected "statsu" after an option/],
   ] as const) {
     const result = await runHere(['--dir', dir, ...line.split(' ')]);
     t.is(result.code, code, line);
