@@ -29,7 +29,7 @@ import {
   storeUserRule,
   userNameRule,
 } from './rules.js';
-import { dataDirRule, instanceRule, listenAddressRule } from './settings-rules.js';
+import { dataDirRule, instanceRule, listenAddressRule, withSizesInBytes } from './settings-rules.js';
 import { expiryRule } from './until.js';
 import {
   accessTypes,
@@ -46,12 +46,14 @@ import {
 export type DeepReadonly<T> = { readonly [Name in keyof T]: DeepReadonly<T[Name]> };
 
 /** Values by the names of etcd's flags. settings-checks.ts checks them for the engine. */
-export const settingsSchema = z.record(
-  z.string(),
-  z.custom<string | number | boolean>((value) => ['string', 'number', 'boolean'].includes(typeof value), {
-    error: 'must be text, a number, true or false',
-  }),
-);
+export const settingsSchema = z
+  .record(
+    z.string(),
+    z.custom<string | number | boolean>((value) => ['string', 'number', 'boolean'].includes(typeof value), {
+      error: 'must be text, a number, true or false',
+    }),
+  )
+  .overwrite(withSizesInBytes);
 
 export const memberSchema = z.strictObject({
   name: stringWithRule(memberNameRule),

@@ -67,13 +67,6 @@ function logFinding(
   return { what: `the member can't write ${file} on its host`, hint: `use a file in ${folder}` };
 }
 
-/** etcd takes sizes only in bytes. */
-function sizeHint(name: string, value: Settings[string] | undefined): string | undefined {
-  const [, amount, unit] = /^(\d+(?:\.\d+)?) ?([kmg])i?b?$/.exec(String(value).toLowerCase()) ?? [];
-  if (unit === undefined || !name.endsWith('-bytes')) return undefined;
-  return `write it in bytes: ${Math.round(Number(amount) * 1024 ** ('kmg'.indexOf(unit) + 1))}`;
-}
-
 /** @param inherited the cluster's settings, with which a member's have to fit together */
 function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanParts): PlanFinding[] {
   const { engine = 'included' } = parts;
@@ -97,9 +90,7 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanPa
   for (const { flag, message, hint } of problemsOf({ ...inherited, ...own })) {
     const name = flag.replace(/^--/, '');
     if (!reported.has(message))
-      findings.push(
-        errorFinding(Object.hasOwn(own, name) ? [...path, name] : path, message, sizeHint(name, own[name]) ?? hint),
-      );
+      findings.push(errorFinding(Object.hasOwn(own, name) ? [...path, name] : path, message, hint));
   }
   return findings;
 }

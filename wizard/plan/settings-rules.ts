@@ -37,3 +37,17 @@ export const listenAddressRule: ValidationRule<string> = (value) =>
         what: `${quoteValue(value)} is not an IP address to listen on`,
         hint: 'use an address of its host, or 0.0.0.0 for all',
       };
+
+type SettingValue = string | number | boolean;
+
+/** etcd takes sizes only in bytes. As in Kubernetes, `4Gi` is a power of 1024, and `4G` one of 1000. */
+function inBytes(value: SettingValue): SettingValue {
+  const [, amount, unit, binary] = /^(\d{1,12}(?:\.\d+)?) ?([kmg])(i)?b?$/.exec(String(value).toLowerCase()) ?? [];
+  if (unit === undefined) return value;
+  return Math.round(Number(amount) * (binary ? 1024 : 1000) ** ('kmg'.indexOf(unit) + 1));
+}
+
+export const withSizesInBytes = (settings: Record<string, SettingValue>): Record<string, SettingValue> =>
+  Object.fromEntries(
+    Object.entries(settings).map(([name, value]) => [name, name.endsWith('-bytes') ? inBytes(value) : value]),
+  );
