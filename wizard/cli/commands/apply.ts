@@ -44,6 +44,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
 
   const left = await applyChanges(workspace, planned, release);
   if (given.json === true) terminal.json({ dir, steps: planned.steps.map(stepJson), changes: planned.changes, left });
+  if (left.length > 0 && planned.steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
   reportManualSteps(terminal, left);
   sayNewKits(workspace, planned.steps);
   if (left.length > 0) return exitCodes.pending;
@@ -64,7 +65,7 @@ const isAboutCluster = (error: unknown): boolean =>
 const offerFiles = async (): Promise<string> => ((await confirmChange('Only write the files?')) ? 'files' : 'nothing');
 
 const choices = [
-  { value: 'everything', label: 'Yes', description: 'changes the running cluster, and verifies it' },
+  { value: 'everything', label: 'Yes', description: 'makes the changes, and verifies them' },
   { value: 'files', label: 'Only write the files', description: 'a later apply does the rest' },
   { value: 'nothing', label: 'No', description: 'changes nothing' },
 ];

@@ -84,7 +84,7 @@ async function verifyApplied(workspace: Workspace, planned: PlannedApply): Promi
   rejectSplitCluster(live);
   // Whether a host has received a copied file can't always be observed.
   const manual = [...planned.changes, ...changes].filter((change) => !isAutomatic(change));
-  const left = [...new Map(manual.map((change) => [change.subject, change])).values()];
+  const left = manual.filter((change) => change === manual.find(({ subject }) => subject === change.subject));
   // What depends on members that the user has to update can't be verified yet.
   if (left.some(({ kind }) => kind === 'member')) return left;
   if (unknown[0] !== undefined) throw unknown[0];

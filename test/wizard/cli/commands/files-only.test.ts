@@ -90,6 +90,25 @@ test('each example in a new plan works', async (t) => {
   t.notRegex(read('quorate.yaml'), /^ +# +(- |\S+:)/m, 'no example is left');
 });
 
+test('a folder is prepared and edited while no member responds', async (t) => {
+  const { dir, run, read } = await filesFor(t, 'etcd');
+  t.like(await run('role', 'add', 'reader', '--read', '/a/'), { code: 0 });
+  const settings = 'cluster:\n  settings: { quota-backend-bytes: 4GiB, max-request-bytes: 1.5MB }';
+  writeFileSync(
+    join(dir, 'quorate.yaml'),
+    read('quorate.yaml')
+      .replace(/^cluster:/m, settings)
+      .replace('0.0.91', '0.0.92'),
+  );
+  const { stderr } = await run('apply', '--live', '--yes');
+  t.regex(
+    stderr,
+    /wrote the files.*member update ID --peer-urls=https:\/\/127.0.0.92:2380; then copy .* restart etcd/s,
+  );
+  t.regex(read('members/m1/etc/quorate/member.env'), /QUOTA_BACKEND_BYTES="?4294967296\b/);
+  t.regex(read('members/m1/etc/quorate/member.env'), /MAX_REQUEST_BYTES="?1500000\b/);
+});
+
 test('--members sets the size of a local cluster', async (t) => {
   const { stdout } = await runHere(['init', '--members', '1', '--dry-run', '--dir', temporaryFolder(t)]);
   t.is(parse(stdout).members.length, 1);

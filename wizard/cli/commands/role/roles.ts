@@ -9,12 +9,13 @@ import {
 } from '../../../access/rights.js';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
+import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/roles.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
-import { type Role, rootUserAndRole } from '../../../plan/plan.js';
+import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
 import { rolePresets } from '../../../plan/presets.js';
 import { accessTypes } from '../../../plan/values.js';
 import { quoteIfNeeded, quoteValue } from '../../../text/shown.js';
@@ -56,7 +57,13 @@ async function change(
 }
 
 export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
-  await change(context, given, addRole);
+  await change(context, given, addRole).catch(async (error: unknown) => {
+    const plan = error instanceof WizardError && error.code === 'not-running' ? await readPlan(context) : undefined;
+    // Such a folder is prepared before its cluster exists.
+    if (plan === undefined || !isFilesOnly(plan) || given.json === true) throw error;
+    context.terminal.done(`added the role ${quoteIfNeeded(given.name)} to the plan`);
+    context.terminal.say(`no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`);
+  });
   context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
   context.terminal.next('to an existing one', command('user grant NAME', given.name));
 }

@@ -2,6 +2,7 @@
 
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { formatHexId } from '#cluster';
 import { readTextIfPresent } from '#pki';
 import type { ApplyStep } from '../../../apply/apply.js';
 import { scrapeMetrics } from '../../../doctor/metrics.js';
@@ -9,12 +10,15 @@ import { command } from '../../../errors/hints.js';
 import { mapConcurrent } from '../../../execution/concurrent.js';
 import { urlHost } from '../../../plan/address.js';
 import type { Member } from '../../../plan/plan.js';
-import { clientUrl, isFilesOnly } from '../../../plan/plan.js';
+import { clientUrl, isFilesOnly, peerUrl } from '../../../plan/plan.js';
 import { tlsHandshake } from '../../../store/handshake.js';
 import { rootTls } from '../../../store/versions.js';
 import { manifestFolder, memberFiles, memberFolder } from '../../../workspace/layout.js';
 import { StateSection } from '../../../workspace/state.js';
 import type { Workspace } from '../../../workspace/workspace.js';
+import type { LiveMembers } from '../../members/live.js';
+import { listEntryOf } from '../../members/live.js';
+import { readWrittenMember } from '../../members/written.js';
 import type { Change } from '../change.js';
 import { manualChange, refusedChange } from '../change.js';
 import type { MemberObservation, MemberPhase } from './phase.js';
@@ -58,6 +62,17 @@ async function servesOtherCertificate(
   return served !== undefined && own?.includes(served.toString()) !== true;
 }
 
+/** The step that precedes a restart at a new peer address, or nothing. The cluster keeps that address in its data. */
+async function describeMove({ plan, dir }: Workspace, member: Member, { list }: LiveMembers): Promise<string> {
+  if (!isFilesOnly(plan)) return '';
+  const entry = list && listEntryOf(list, member);
+  const written = (await readWrittenMember(dir, member.name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS');
+  const known = entry?.peerUrls ?? [written ?? peerUrl(member)];
+  if (known.includes(peerUrl(member))) return '';
+  const id = entry === undefined ? 'ID' : formatHexId(entry.id);
+  return `with root's kit, run etcdctl member update ${id} --peer-urls=${peerUrl(member)}; then `;
+}
+
 async function findTask(
   workspace: Workspace,
   member: Member,
@@ -73,13 +88,20 @@ async function findTask(
     );
   const deliver = runtime.texts.deliver(dir, member) ?? runtime.texts.start;
   const present = live.serving.find((each) => each.member.name === name)?.member;
-  if (present === undefined) return task('does not respond', isFilesOnly(plan) ? runtime.texts.start : deliver);
-  if (!runtime.layout.hasMemberFiles) return [];
-  if (changesSettings(steps, name) || (await awaitsRestart(workspace, present))) {
-    const { restartAfterCopy } = runtime.texts;
-    const restart = restartAfterCopy === undefined ? '' : `; then there, one host at a time: ${restartAfterCopy}`;
-    return task('needs its new files, and a restart', deliver + restart);
+  const { restartAfterCopy } = runtime.texts;
+  const restart = restartAfterCopy === undefined ? '' : `; then there, one host at a time: ${restartAfterCopy}`;
+  if (present === undefined && !isFilesOnly(plan)) return task('does not respond', deliver);
+  if (present !== undefined && !runtime.layout.hasMemberFiles) return [];
+  const move = await describeMove(workspace, member, live);
+  if (present === undefined) {
+    // This machine may have no route to members that run.
+    const needs = 'does not respond; if it is installed, it needs its new files';
+    if (changesSettings(steps, name)) return task(`${needs}, and a restart`, move + deliver + restart);
+    const hasNewFiles = stepsOfMember(steps, name).some(({ action }) => action !== 'create');
+    return hasNewFiles ? task(needs, deliver) : task('does not respond', move + runtime.texts.start);
   }
+  if (move !== '' || changesSettings(steps, name) || (await awaitsRestart(workspace, present)))
+    return task('needs its new files, and a restart', move + deliver + restart);
   const isOutdated = stepsOfMember(steps, name).length > 0 || (await servesOtherCertificate(workspace, present));
   return isOutdated ? task('needs its new files', deliver) : [];
 }
