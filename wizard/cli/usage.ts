@@ -1,7 +1,7 @@
 // Reports a command line that can't run, with what to type instead.
 
 import type { CommanderError } from 'commander';
-import { type NextStep, renderHint, withCaller } from '../errors/hints.js';
+import { commandLineOf, type NextStep, renderHint, withCaller } from '../errors/hints.js';
 import { type Attempt, explainArguments, explainCommand, explainOption } from './guesses/explain.js';
 import { findCommand, flagOf } from './guesses/line.js';
 import { nouns } from './guesses/synonyms.js';
@@ -15,10 +15,19 @@ export interface Usage extends Attempt {
   readonly givenDir: string | undefined;
 }
 
+/** At a terminal the command gets a line of its own, so that it can be copied. */
+function printHint(terminal: Terminal, step: NextStep): void {
+  const line = commandLineOf(step);
+  if (terminal.isOnScreen && line !== undefined && step.text !== undefined) {
+    terminal.hint(`${step.text}:`);
+    terminal.sayCommands(line);
+  } else terminal.hint(renderHint([step]));
+}
+
 function printHints({ terminal, givenDir }: Usage, steps: readonly NextStep[]): void {
   for (const step of steps) {
     const dir = step.command?.includes('--dir') ? undefined : givenDir;
-    terminal.hint(withCaller({ program: cliInvocationName(), dir }, () => renderHint([step])));
+    withCaller({ program: cliInvocationName(), dir }, () => printHint(terminal, step));
   }
 }
 

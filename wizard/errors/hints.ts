@@ -17,6 +17,8 @@ export interface NextStep {
   readonly text?: string;
   /** The arguments of `quorate`, without `--dir`. */
   readonly command?: readonly string[];
+  /** A line for the shell, instead of `command`. */
+  readonly shell?: string;
 }
 
 export type Hint = string | readonly NextStep[];
@@ -66,7 +68,10 @@ export function completeStoreHint(hint: string): string {
   return hint.replace(/: quorate (?!.* --dir )([^,;]+)$/, (_, words: string) => `: ${program} ${words}${option}`);
 }
 
+export const commandLineOf = (step: NextStep): string | undefined =>
+  step.command ? renderCommand(step.command) : step.shell;
+
 const renderStep = (step: NextStep): string =>
-  [step.text, step.command && renderCommand(step.command)].filter((part) => part !== undefined).join(': ');
+  [step.text, commandLineOf(step)].filter((part) => part !== undefined).join(': ');
 
 export const renderHint = (hint: Hint): string => (typeof hint === 'string' ? hint : hint.map(renderStep).join('; '));

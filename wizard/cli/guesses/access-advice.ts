@@ -12,7 +12,7 @@ const sourceLine = (dir: string, user: string): string =>
   `. ${quoteShellIfNeeded(join(dir, kitFiles(user).environment))}`;
 
 export const useEtcdctl: Advice = ({ dir }) => [
-  { text: `use etcdctl for this, after loading a client kit: ${sourceLine(dir, rootUserAndRole)}` },
+  { text: 'use etcdctl for this, after loading a client kit', shell: sourceLine(dir, rootUserAndRole) },
 ];
 
 /** etcdctl's `ROLE read KEY --prefix` is no synonym: it replaces the access to that range, and Quorate adds to it. */
@@ -29,8 +29,7 @@ export const changePermission =
         `for ${access} access to all keys with this prefix`,
         isNew ? 'role add' : `role ${verb}`,
         role,
-        `--${access}`,
-        prefix,
+        ...(verb === 'revoke' ? [`--${access}`, prefix] : permissionOptions(situation)),
       ),
       editPlanStep(situation, "for a single key or a range, edit the role's permissions"),
     ];
@@ -59,7 +58,7 @@ export const useKit: Advice = ({ dir, operands, value, cluster }) => {
     ];
   return [
     { text: `the client kit of ${user}, with endpoints, certificate and key, is ${join(dir, kitFolder(user))}` },
-    { text: `to use it in this shell: ${sourceLine(dir, user)}` },
+    { text: 'to use it in this shell', shell: sourceLine(dir, user) },
   ];
 };
 
@@ -73,7 +72,10 @@ export const exportKit: Advice = (situation) => {
   if (format !== undefined) return [step('for another format', 'cert export', name, '--format', format, ...options)];
   const [archive, folder, kit] = [`${name}.tar.gz`, join(dir, kitsFolder), name].map(quoteShellIfNeeded);
   return [
-    { text: `to pack the client kit, which has the private key: (umask 077; tar -czf ${archive} -C ${folder} ${kit})` },
+    {
+      text: 'to pack the client kit, which has the private key',
+      shell: `(umask 077; tar -czf ${archive} -C ${folder} ${kit})`,
+    },
     step('for a Kubernetes Secret, or with pkcs12 for Java', 'cert export', name, '--format', 'k8s-secret'),
   ];
 };
@@ -86,28 +88,64 @@ function typedPermission({ operands, value, has }: Situation): Record<'access' |
   return { access, prefix: others.find((word) => word !== access) ?? value(`--${access}`, '--prefix') };
 }
 
+/** Every permission that was typed, as options of `role add`. */
+function permissionOptions(situation: Situation): readonly string[] {
+  const { values } = situation;
+  const { access = 'read', prefix = 'PREFIX' } = typedPermission(situation);
+  const options = [
+    ...accessTypes.flatMap((type) => values(`--${type}`).flatMap((each) => [`--${type}`, each])),
+    ...values('--prefix')
+      .filter((each) => each !== access)
+      .flatMap((each) => [`--${access}`, each]),
+  ];
+  return options.length > 0 ? options : [`--${access}`, prefix];
+}
+
+/** Advice that dropped a typed limit would give permanent access. */
+function typedEndDate({ value }: Situation): string | undefined {
+  const days = value('--days');
+  return value('--until', '--expires', '--expires-in', '--ttl', '--for', '--not-after') ?? (days && `${days}d`);
+}
+
 /** Permissions belong to roles, so this proposes one that is named after the user. */
 export const grantThroughRole: Advice = (situation) => {
   const { users = [], roles = [] } = situation.cluster.plan?.access ?? {};
   const [name = 'NAME'] = situation.operands;
-  const { access = 'read', prefix = 'PREFIX' } = typedPermission(situation);
-  // Others may hold an existing role of that name.
-  const role = roles.some((each) => each.name === `${name}-${access}`) ? 'NEW_ROLE' : `${name}-${access}`;
-  const exists = users.some((user) => user.name === name);
+  // Others may hold an existing role, so it gets an unused name.
+  let role = `${name}-role`;
+  for (let count = 2; roles.some((each) => each.name === role); count += 1) role = `${name}-role${count}`;
+  const until = withFlag('--until', typedEndDate(situation));
+  const others = situation.values('--role').flatMap((each) => ['--role', each]);
+  const password = situation.has('--password') ? ['--password'] : [];
   return [
-    step('permissions belong to a role, so create one', 'role add', role, `--${access}`, prefix),
-    exists
-      ? step('then grant it', 'user grant', name, role)
-      : step('then add the user', 'user add', name, '--role', role),
+    step('permissions belong to a role, so create one', 'role add', role, ...permissionOptions(situation)),
+    users.some((user) => user.name === name)
+      ? step('then grant it', 'user grant', name, role, ...until)
+      : step('then add the user', 'user add', name, '--role', role, ...others, ...until, ...password),
+  ];
+};
+
+/** Granting a role again replaces its end date. */
+export const changeEndDate: Advice = (situation) => {
+  const [name = 'NAME', date = '30d'] = situation.operands;
+  const user = situation.cluster.plan?.access.users.find((each) => each.name === name);
+  const [roles = ['ROLE']] = [Object.keys(user?.until ?? {}), user?.roles ?? []].filter((each) => each.length > 0);
+  return [
+    step('to set when the access ends', 'user grant', name, ...roles, '--until', typedEndDate(situation) ?? date),
   ];
 };
 
 export const grantRole: Advice = (situation) => {
   const { operands, value } = situation;
+  if (situation.has('--remove-role'))
+    return [step('to revoke a role', 'user revoke', operands[0] ?? 'USER', value('--remove-role') ?? 'ROLE')];
   const { access, prefix } = typedPermission(situation);
   if (access !== undefined && prefix !== undefined) return grantThroughRole(situation);
   const user = value('--user') ?? operands[0] ?? 'USER';
-  return [step('to grant a role', 'user grant', user, value('--role', '--roles') ?? operands[1] ?? 'ROLE')];
+  const role = value('--role', '--roles', '--add-role') ?? operands[1];
+  const until = typedEndDate(situation);
+  if (role === undefined && until !== undefined) return changeEndDate(situation);
+  return [step('to grant a role', 'user grant', user, role ?? 'ROLE', ...withFlag('--until', until))];
 };
 
 /** For a permission instead of a role, it names the user's roles that have this prefix. */
@@ -124,9 +162,16 @@ export const revokeRole: Advice = (situation) => {
       held.includes(name) && permissions.some((each) => 'prefix' in each && each.prefix === prefix),
   );
   if (granting.length === 0) return [step('to find the role that allows it', 'access explain', user, prefix)];
-  return granting.map(({ name }) =>
-    step(`to revoke the role ${name}, which covers ${prefix}`, 'user revoke', user, name),
-  );
+  return granting.flatMap(({ name }) => [
+    step(`to take the whole role ${name} from ${user}`, 'user revoke', user, name),
+    step(
+      'or only this permission, from everyone who has that role',
+      'role revoke',
+      name,
+      `--${access ?? 'readwrite'}`,
+      prefix,
+    ),
+  ]);
 };
 
 /** Certificates are only mentioned if nothing narrower than a name was typed. */

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { manifestFolder, membersFolder, planFile } from '../../workspace/layout.js';
 import { passwordVariable } from '../given-secrets.js';
 import {
+  changeEndDate,
   changePassword,
   changePermission,
   explainAccess,
@@ -170,18 +171,24 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
 
   // Access
   ['env, output, login, connect, shell, kubeconfig, credentials, kit, whoami', useKit],
+  ['user permissions, user roles, user access', runOn("for a user's roles and what they allow", 'user show', 'NAME')],
   ['user env, user credentials, user config, user kubeconfig', useKit],
   ['user export, user bundle, user pack', exportKit],
   ['auth, can-i, access check, access test, user check, user can', explainAccess],
   ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
   ['auth disable', all(say('Quorate keeps auth enabled, and has no command that disables it'), explainAccess)],
-  ['permissions, rbac, access list, access show', run('for who can read and write which keys', 'access matrix')],
+  [
+    'permissions, rbac, acl, who-can, auth who-can, access who-can, access who, access list, access show, access review',
+    run('for who can read and write which keys', 'access matrix'),
+  ],
   ['role show', run('for the permissions and users of every role', 'role list')],
   ['role add …, role add --prefix, role add --access, role add --permission', changePermission('add')],
   ['role grant-permission, role grant …, role grant --prefix, role update, role edit', changePermission('grant')],
   ['role revoke-permission, role revoke …, role revoke --prefix', changePermission('revoke')],
   ['grant, access grant, user grant …, user grant --role, user update, user edit', grantRole],
   ['user grant --read, user grant --write, user grant --readwrite, user grant --prefix', grantThroughRole],
+  ['user revoke --read, user revoke --write, user revoke --readwrite', revokeRole],
+  ['extend, user extend, user expire, user renew --expires, user renew --until, user renew --ttl', changeEndDate],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
   ['access revoke, user revoke --role, user revoke --prefix, user disable, user lock', revokeRole],
   ['revoke, user revoke …', revokeAccess],

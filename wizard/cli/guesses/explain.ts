@@ -2,6 +2,7 @@
 
 import type { NextStep } from '../../errors/hints.js';
 import { findClosestMatch } from '../../text/nearest.js';
+import { commands } from '../commands/catalogue.js';
 import { type CliCommand, connectionOptions } from '../commands/command.js';
 import { adviceTable } from './advice.js';
 import {
@@ -12,6 +13,7 @@ import {
   isOption,
   type Line,
   optionValue,
+  optionValues,
   ownFlagsOf,
   startsWith,
   subcommandsOf,
@@ -77,6 +79,7 @@ async function advise({ line, dir, interactive }: Attempt, keys: readonly string
     dir,
     operands: argumentsOf(line).slice(name.split(' ').length),
     apply: interactive ? 'apply' : 'apply --live --yes',
+    values: (flag) => optionValues(line, flag),
     has: (...flags) => line.rest.some((arg) => flags.includes(flagOf(arg))),
     value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],
   });
@@ -96,6 +99,21 @@ async function explainAmbiguous(attempt: Attempt): Promise<readonly NextStep[]> 
   return [...(await explainCommand({ ...attempt, line: { ...line, words } })), forKey];
 }
 
+const maxMentions = 3;
+
+/** The commands whose name or summary has this word. */
+function findMentioning(word: string): NextStep[] {
+  const mentions = ({ name, summary }: CliCommand): boolean =>
+    `${name} ${summary}`.toLowerCase().split(/\W+/).includes(word);
+  const found = commands.filter(mentions);
+  const harmless = found.filter(({ name }) =>
+    name.split(' ').every((part) => part === word || !destructiveWords.test(part)),
+  );
+  return harmless.length > maxMentions
+    ? []
+    : harmless.map(({ name, summary }) => step(`to ${summary}`, name, '--help'));
+}
+
 export async function explainCommand(attempt: Attempt): Promise<readonly NextStep[]> {
   const { words } = attempt.line;
   if (isAmbiguous(words)) return explainAmbiguous(attempt);
@@ -107,7 +125,8 @@ export async function explainCommand(attempt: Attempt): Promise<readonly NextSte
   const meant = findMistyped(isGroup ? second : first, valid);
   const program = isGroup ? `quorate ${first}` : 'quorate';
   if (meant !== undefined) return [{ text: `did you mean ${program} ${meant}?` }];
-  return [{ text: `the commands${isGroup ? ` of ${first}` : ''} are ${valid.join(', ')}` }];
+  const all = { text: `the commands${isGroup ? ` of ${first}` : ''} are ${valid.join(', ')}` };
+  return [all, ...findMentioning(isGroup ? second : first)];
 }
 
 export async function explainOption(

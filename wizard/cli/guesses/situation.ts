@@ -26,6 +26,8 @@ export interface Situation {
   readonly operands: readonly string[];
   /** The command that puts an edit of the plan into effect. */
   readonly apply: string;
+  /** All values of an option. */
+  values(flag: string): readonly string[];
   /** Whether any of these options was typed. */
   has(...flags: readonly string[]): boolean;
   /** The value of the first of these options that has one. */

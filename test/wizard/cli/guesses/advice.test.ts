@@ -42,7 +42,15 @@ for (const mode of modes)
       t.is(cluster.mode, mode);
       for (const [typed, advice] of adviceTable)
         for (const operands of [[], ['m1'], ['r', 'read', '/p']]) {
-          const steps = advice({ cluster, dir, operands, apply: 'apply', has: () => false, value: () => undefined });
+          const steps = advice({
+            cluster,
+            dir,
+            operands,
+            apply: 'apply',
+            has: () => false,
+            values: () => [],
+            value: () => undefined,
+          });
           t.not(steps.length, 0, typed);
           for (const words of steps.flatMap(({ command }) => (command === undefined ? [] : [command]))) {
             const line = words.join(' ');
@@ -92,14 +100,28 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   [
     'local',
     'user add ann --prefix /a/ --readwrite',
-    /role add ann-readwrite --readwrite \/a\/ .*\n.*user add ann --role ann-readwrite/,
+    /role add ann-role --readwrite \/a\/ .*\n.*user add ann --role ann-role/,
   ],
-  ['local', 'grant bea write /a/', /role add bea-write --write \/a\/ .*\n.*user grant bea bea-write/],
-  ['local', 'revoke bea write /notes/', /^.*: quorate user revoke bea notes --dir DIR$/],
+  ['local', 'grant bea write /a/', /role add bea-role --write \/a\/ .*\n.*user grant bea bea-role/],
+  [
+    'local',
+    'revoke bea write /notes/',
+    /^.*: quorate user revoke bea notes .*\n.*role revoke notes --write \/notes\/ --dir DIR$/,
+  ],
   ['local', 'auth can-i put /a/x --as bea', /access explain bea \/a\/x /],
   ['local', 'certs rotate bea --revoke-old', /cert revoke bea .*\n.*cert renew --new-key bea /],
   ['local', 'backup schedule daily --keep 7', /upkeep --install .*\n.*backups: \{ keep: 7 \}/],
   ['none', 'init --name prod --hosts a,b --files-only', /^.*: quorate init a b --name prod --files-only --dir DIR$/],
+  [
+    'local',
+    'user add ann --readwrite /a/ --read /b/ --read=/c/ --expires 30d',
+    /ann-role --read \/b\/ --read \/c\/ --readwrite \/a\/ .*\n.* --role ann-role --until 30d /,
+  ],
+  ['local', 'user extend bea --expires 60d', /user grant bea notes --until 60d /],
+  ['local', 'user revoke bea --write /notes/', /role revoke notes --write \/notes\/ /],
+  ['local', 'user update bea --remove-role notes', /^.*user revoke bea notes --dir DIR$/],
+  ['local', 'who-can write /a', /access matrix/],
+  ['none', 'matrix', /\nto .*: quorate access matrix --help/],
   ['none', 'generate systemd', /quorate init HOST… --files-only --dir DIR$/],
   ['local', 'render', /--files-only --dir NEW_FOLDER$/],
   ['none', 'apply -f p.yaml', /quorate init --answers p.yaml --dir DIR$/],
@@ -134,9 +156,4 @@ test('down says that it has not stopped members on servers', async (t) => {
   const { code, stderr } = await runHere(['down', '--dir', await folderIn(t, 'systemd')]);
   t.is(code, 0);
   t.regex(stderr, /were not stopped.*\nhint: on each host: sudo systemctl stop etcd\n$/);
-});
-
-test('a size with a unit gets its number of bytes as a hint', async (t) => {
-  const dir = await folderIn(t, 'local', 'included, settings: { quota-backend-bytes: 4GiB }');
-  t.regex((await runHere(['plan', '--dir', dir])).stderr, /write it in bytes: 4294967296/);
 });

@@ -98,6 +98,8 @@ function sayAdded({ terminal, dir }: Context, { user, plan, store, others }: Add
       : `created the client kit of ${user.name}:`,
   );
   terminal.snippet([terminal.path(join(dir, kitFolder(user.name)))]);
+  const [until] = Object.values(user.until ?? {});
+  if (until !== undefined) terminal.say(`the access ends ${until}`);
   if (user.password) terminal.say(`the generated password is in ${basename(kitFiles(user.name).password)} there`);
   if (store.reached) store.done.forEach(terminal.detail);
   else terminal.say(notInStoreHint(user.name, plan, store.reason));

@@ -2,6 +2,7 @@ import { keyToLatin1, type LeaseInfo } from '#cluster';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { formatKey } from '../../../access/words.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
+import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
@@ -37,6 +38,8 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     terminal.say(`${name} is not in the plan and has no valid certificate; checking the store`);
   const revoking =
     certificates === 0 ? '' : ` and revoke ${certificates === 1 ? 'the certificate' : `${certificates} certificates`}`;
+  if (!engineFor(plan).closesRevokedConnections && runtimeFor(plan).driver.control === 'processes')
+    terminal.say(`to close the open watches of ${name}, this restarts the members one at a time`);
   await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
   const removal = await removeUser(
     { ...createPlanEditOptions(context), name, workspace: openWorkspace(context, plan) },
