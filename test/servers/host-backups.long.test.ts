@@ -27,7 +27,13 @@ for (const engine of engineNames)
       await host.run('rm -f /var/backups/quorate/*.db /var/lib/quorate-upkeep/state.json');
       await done('kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root');
       t.is(await app('put', '/app/recent', 'kept'), 'OK');
-      await host.run('systemctl start quorate-upkeep.service');
+      // The timer fires while the member restarts.
+      const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+      await host.run(`systemctl stop ${unit}`);
+      await Promise.all([
+        host.run('systemctl start quorate-upkeep.service'),
+        host.run(`sleep 10; systemctl start ${unit}`),
+      ]);
       const [onHost, inDir] = JSON.parse((await quorate('snapshot', 'list', '--json')).stdout).backups;
       t.is(onHost.name, `m1:${(await host.run('ls /var/backups/quorate')).trim()}`);
       t.true(onHost.revision > inDir.revision);
@@ -37,7 +43,6 @@ for (const engine of engineNames)
       t.is(await app('get', '/app/recent'), '/app/recent\nkept');
       t.regex(await refused(t, admin, 'snapshot', 'restore', 'm1:demo-20200101T000000Z.db'), /there is no backup/);
 
-      const unit = engine === 'etcd' ? 'etcd' : 'quorate';
       const data = (await host.run('. /etc/quorate/member.env && echo "$ETCD_DATA_DIR"')).trim();
       await host.run(`systemctl stop ${unit} && mount -t tmpfs -o size=8g small ${data}`);
       const recovery = await done('recover', '--yes');

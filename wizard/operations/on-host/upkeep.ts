@@ -3,8 +3,10 @@
 
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Gauge, Registry } from 'prom-client';
+import type { MemberStatus } from '#cluster';
 import { EtcdClient } from '#cluster';
 import {
   type Certificate,
@@ -21,6 +23,7 @@ import { enforceEndDates } from '../../access/end-dates.js';
 import { otherEndpoints } from '../../doctor/members.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors/errors.js';
+import { successfulResults } from '../../execution/concurrent.js';
 import { describeLowDisk, lowDiskBytes } from '../../runtime/host-disks.js';
 import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { defragmentSequentially, isLeader, respondingMembers } from '../../store/maintenance.js';
@@ -88,6 +91,20 @@ async function writeMetrics(
   await replaceFile(join(exporterFolder, settings.metricsFile), await registry.metrics(), publicMode);
 }
 
+const settleTimeoutMs = 30_000;
+const settlePollMs = 500;
+
+/** The timer may fire while the member restarts or the host boots, which is no reason for its unit to fail. */
+async function readSettledStatus(client: EtcdClient, endpoint: string, signal: AbortSignal): Promise<MemberStatus> {
+  const deadline = performance.now() + settleTimeoutMs;
+  while (performance.now() < deadline) {
+    const [status] = await successfulResults([client.status(endpoint, { signal })], signal);
+    if (status !== undefined && status.leader !== 0n) return status;
+    await delay(settlePollMs, undefined, { signal });
+  }
+  return client.status(endpoint, { signal });
+}
+
 /** Runs all tasks; a failure in one does not stop the others. @returns whether all succeeded */
 export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   const { installation, settings, signal, now, did } = job;
@@ -112,7 +129,7 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   const connect = (endpoints: string[]): EtcdClient => EtcdClient.connect({ endpoints, tls });
   const client = connect([endpoint]);
   try {
-    const status = await attempt(client.status(endpoint, { signal }));
+    const status = await attempt(readSettledStatus(client, endpoint, signal));
     const own = status && !status.learner ? { endpoint, status } : undefined;
     const reports = (own && (await readUpkeepReports(client, cluster, signal).catch(() => undefined))) ?? [];
     const report = async (): Promise<void> => {
