@@ -257,6 +257,8 @@ async function showStatus({ terminal, dir, now }: Context, given: Options<'upkee
   const nextText = next === undefined ? undefined : formatIsoSeconds(next);
   const isInstalled = hasSystemd() && (await hasTimer(plan, dir));
   if (given.json === true) terminal.json({ tasks: results, next: nextText ?? null });
+  else if (!isInstalled && !hasSystemd())
+    terminal.say('this machine has no systemd; crontab -l shows whether cron runs it');
   else if (!isInstalled) terminal.say(`no timer is installed: ${command('upkeep --install')}`);
   else if (nextText !== undefined) terminal.say(`next run ${nextText}`);
   const problem = isInstalled ? await findTimerProblem(plan, dir) : undefined;

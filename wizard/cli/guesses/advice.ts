@@ -60,13 +60,20 @@ const generateFiles: Advice = ({ cluster, dir }) => {
   return [step(`the members' files are in ${folder}; to update them after an edit of the plan`, 'apply')];
 };
 
-const createCluster: Advice = ({ value, has }) => {
+const createCluster: Advice = ({ cluster, operands, value, has }) => {
   const hosts = value('--hosts', '--host', '--servers')?.split(',');
-  const options = ['--name', '--engine'].flatMap((flag) => withFlag(flag, value(flag)));
+  const options = [
+    ...withFlag('--name', value('--name') ?? (hosts && operands[0])),
+    ...withFlag('--engine', value('--engine')),
+    ...(cluster.mode === 'none' ? [] : ['--dir', 'NEW_FOLDER']),
+  ];
   const words = [...(hosts ?? ['HOST…']), ...options];
   const files = step('to only write the files for servers', 'init', ...words, '--files-only');
   if (has('--files-only')) return [files];
-  const local = hosts === undefined ? [step('for a cluster on this machine', 'init', ...options)] : [];
+  const local =
+    hosts === undefined
+      ? [step('for a cluster on this machine', 'init', ...withFlag('--members', value('--members')), ...options)]
+      : [];
   return [...local, step('to install one on servers over SSH', 'init', ...words), files];
 };
 
@@ -134,7 +141,10 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['member show, member status, member health, member leader, status --watch', showStatus],
   ['alarm disarm, repair, fix', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
   ['check, verify, test, debug', run('to find problems in the files and in the running cluster', 'doctor')],
-  ['metrics, prometheus, dashboard', run('to write the files for Prometheus and Grafana', 'monitoring FOLDER')],
+  [
+    'metrics, prometheus, export prometheus, generate prometheus, grafana, dashboard',
+    run('to write the files for Prometheus and Grafana', 'monitoring FOLDER'),
+  ],
   ['defrag …', run('members are defragmented together, one at a time', 'defrag')],
   ['portal start, portal up, ui', run('to run the portal in the background', 'portal --detach')],
 
@@ -189,6 +199,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['user grant --read, user grant --write, user grant --readwrite, user grant --prefix', grantThroughRole],
   ['user revoke --read, user revoke --write, user revoke --readwrite', revokeRole],
   ['extend, user extend, user expire, user renew --expires, user renew --until, user renew --ttl', changeEndDate],
+  ['user add --read-only, user add --readonly', grantThroughRole],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
   ['access revoke, user revoke --role, user revoke --prefix, user disable, user lock', revokeRole],
   ['revoke, user revoke …', revokeAccess],

@@ -47,6 +47,9 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
       : 'old and new client kits both work until --finish';
   return [
     oldKits,
+    ...(others.includes('metrics-client metrics')
+      ? [`give Prometheus new files: ${command('monitoring FOLDER')}`]
+      : []),
     ...sendKitsHint(users),
     'each client replaces all files of its kit, including ca.crt, and restarts if it reads them only at startup; files exported from a kit must be exported again',
     ...labelledNamesLine(
