@@ -98,7 +98,7 @@ async function runsByTimer(t: ExecutionContext, server: Server): Promise<void> {
   const { tasks, next } = JSON.parse(await upkeep('--status --json'));
   t.deepEqual(tasks.backups.errors, []);
   t.true(Date.parse(next) > Date.now());
-  await run("sed -i 's/command:/everyHours: 6, command:/' /home/ada/quorate/quorate.yaml");
+  await run("sed -i '/ command:/i\\    everyHours: 6' /home/ada/quorate/quorate.yaml");
   await run('quorate apply --live --yes --dir /home/ada/quorate');
   t.regex(await run('systemctl show -p TimersCalendar quorate-upkeep-local.timer'), /00\/6:00:00/);
   await upkeep('--uninstall');
