@@ -323,7 +323,7 @@ test('down in a folder without a plan fails with a hint', async (t) => {
   );
   const { dir } = await plannedCluster(t);
   const inside = await quorate(['down', '--dir', join(dir, 'quorate')]);
-  t.true(inside.stderr.endsWith(`hint: add --dir ${dir}, which has a plan\n`), inside.stderr);
+  t.true(inside.stderr.endsWith(`hint: use --dir ${dir}, which has a plan\n`), inside.stderr);
 });
 
 test('a zombie does not count as alive', async (t) => {
