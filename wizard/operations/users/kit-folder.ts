@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { quoteShell, quoteShellIfNeeded } from '#templates';
 import { removeKitLookup } from '../../artifacts/kit-location.js';
-import { addRelocation, removeRelocation } from '../../artifacts/kit-relocation.js';
+import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteValue } from '../../text/shown.js';
@@ -89,15 +89,14 @@ export async function installKitKey(
   const { ca, environment } = pathsIn(folder, name);
   const settings = await readText(environment);
   const paths = { CACERT: ca, CERT: certificate, KEY: key };
-  const absolute = Object.entries(paths).reduce(
+  const own = Object.entries(paths).reduce(
     (text, [variable, path]) =>
       text.replace(
         new RegExp(`^export ETCDCTL_${variable}=.*$`, 'm'),
         () => `export ETCDCTL_${variable}=${quoteShell(path)}`,
       ),
-    removeKitLookup(removeRelocation(settings, name)),
+    settings,
   );
-  const own = addRelocation(absolute, name);
   if (own === settings) return;
   // The README first, because the settings still contain the old path.
   await updateReadme(folder, settings);
