@@ -1,5 +1,5 @@
 import { dayMs } from '#pki';
-import { quoteValue } from '../text/shown.js';
+import { formatTimestamp, quoteValue } from '../text/shown.js';
 import type { ValidationRule } from './rules.js';
 
 // The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.
@@ -13,6 +13,19 @@ export function parseExpiry(until: string): number {
   // Date.parse parses February 30 as a day in March.
   if (Number.isNaN(midnight) || !new Date(midnight).toISOString().startsWith(`${day}`)) return Number.NaN;
   return time === undefined ? midnight + dayMs : Date.parse(until);
+}
+
+/** The shortest text for the same moment: the last day, if the grant ends at midnight in UTC. */
+export function toPlanExpiry(until: string): string {
+  const end = parseExpiry(until);
+  if (end % dayMs === 0) return new Date(end - dayMs).toISOString().slice(0, 10);
+  return new Date(end).toISOString().replace('.000Z', 'Z');
+}
+
+/** `2027-03-31` for a last day, otherwise `2027-03-31 18:00 UTC`. */
+export function formatEndDate(until: string): string {
+  const text = toPlanExpiry(until);
+  return text.includes('T') ? `${formatTimestamp(text)} UTC` : text;
 }
 
 export const expiryRule: ValidationRule<string> = (value) =>

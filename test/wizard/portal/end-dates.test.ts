@@ -18,10 +18,7 @@ judge('etcdctl', 'curl', 'openssl').test('an end date from a spreadsheet outlast
 
   t.regex(await fails(t, cluster, 'invite', 'con', '--until', '30d'), /another device changes no end date/);
   await done(t, cluster, 'invite', 'con');
-  t.regex(
-    (await cluster.run(['user', 'list'])).stdout,
-    /^con +writer \(until 2099-02-01 00:00\) .* left; invited again$/m,
-  );
+  t.regex((await cluster.run(['user', 'list'])).stdout, /^con +writer \(until 2099-01-31\) .* left; invited again$/m);
 
   cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
   await done(t, cluster, 'apply');

@@ -73,7 +73,7 @@ for (const [engine, slash] of [
       const downloaded = page.waitForEvent('download', { timeout: 90_000 });
       await admin.getByLabel('Last day of access').fill('2099-01-31');
       await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
-      await admin.getByRole('status').getByText('ann: granted role writer until 2099-02-01 00:00').waitFor();
+      await admin.getByRole('status').getByText('ann: granted role writer until 2099-01-31').waitFor();
       await (await downloaded).saveAs(join(home, 'Downloads/ann.zip'));
       await page.reload();
       await page.getByRole('heading', { name: 'You have access' }).waitFor();

@@ -82,7 +82,10 @@ judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role w
   await done(t, cluster, 'access', 'apply', '--prune');
   await restore();
   t.true(await isRoot(ann));
-  t.regex((await cluster.run(['user', 'list'])).stdout, /^ann +writer, root \(requested, until [\d :-]+\) +portal/m);
+  t.regex(
+    (await cluster.run(['user', 'list'])).stdout,
+    /^ann +writer, root \(approved, until [\d :-]+( UTC)?\) +portal/m,
+  );
   t.notRegex(await done(t, cluster, 'status'), /warning: (role|user) /);
   await done(t, cluster, 'user', 'revoke', 'ann', 'root');
   await restore();

@@ -18,7 +18,7 @@ test('user list shows the roles that are held, and marks those that differ from 
   await root('user', 'revoke-role', 'bob', 'writer');
   await root('user', 'add', 'other', '--no-password');
   const { stdout } = await cluster.run(['user', 'list']);
-  t.regex(stdout, /^app +writer, root \(until 2020-02-01 00:00, overdue\) +here/m);
+  t.regex(stdout, /^app +writer, root \(until 2020-01-31, overdue\) +here/m);
   t.regex(stdout, /^bob +writer \(pending\), root \(direct\) +here/m);
   t.regex(stdout, /^other +- +unknown/m);
   t.like(await jsonOf(t, cluster, 'user', 'show', 'bob'), {

@@ -1,6 +1,6 @@
 // The access that is in effect, for lists, pages and `status`. Pure.
 
-import { formatTimestamp } from '../../text/shown.js';
+import { formatEndDate } from '../../plan/until.js';
 import type { GrantSource } from '../history/events.js';
 import type { Owner } from '../history/log.js';
 import { existsAmong } from './desired.js';
@@ -80,11 +80,11 @@ export function reportAccess(facts: AccessFacts, isObserved = true, names = allN
   });
 }
 
-/** What sets a role apart from a permanent one of the user's owner: `['requested', 'until 2030-01-31 00:00', 'overdue']` */
+/** What sets a role apart from a permanent one of the user's owner: `['approved', 'until 2030-01-31', 'overdue']` */
 export const roleRemarks = ({ owner }: Pick<UserReport, 'owner'>, { source, until, state }: RoleReport): string[] => [
   ...(source === owner && source !== 'store'
     ? []
-    : [{ plan: 'plan', request: 'requested', 'sign-in': 'group', store: 'direct' }[source]]),
-  ...(until === undefined ? [] : [`until ${formatTimestamp(until)}`]),
+    : [{ plan: 'plan', request: 'approved', 'sign-in': 'group', store: 'direct' }[source]]),
+  ...(until === undefined ? [] : [`until ${formatEndDate(until)}`]),
   ...(state === 'active' ? [] : [state]),
 ];

@@ -21,8 +21,8 @@ export interface LoggedUser {
   readonly open: readonly RoleGrant[];
   /** The roles that the user had, and no longer has, with the source of the last grant. */
   readonly ended: ReadonlyMap<string, string>;
-  /** When the last of those ended. */
-  readonly lostRoleAt?: string;
+  /** The grant that ended last among those. */
+  readonly lastLost?: RoleGrant;
 }
 
 export interface AccessLog {
@@ -47,7 +47,7 @@ interface Draft {
   mergedClaim: Claim | undefined;
   readonly open: RoleGrant[];
   readonly ended: Map<string, string>;
-  lostRoleAt?: string;
+  lastLost?: RoleGrant;
 }
 
 function summarize(history: AccessHistory): AccessLog {
@@ -73,9 +73,10 @@ function summarize(history: AccessHistory): AccessLog {
     if (grant.to === undefined) user?.open.push(grant);
     else user?.ended.set(grant.role, grant.source);
   }
-  for (const { user: name, role, to = '' } of grants) {
+  for (const grant of grants) {
+    const { user: name, role, to = '' } = grant;
     const user = users.get(name);
-    if (user?.ended.has(role) && to > (user.lostRoleAt ?? '')) user.lostRoleAt = to;
+    if (user?.ended.has(role) && to > (user.lastLost?.to ?? '')) user.lastLost = grant;
   }
   return { users, removedRoles };
 }

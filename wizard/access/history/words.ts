@@ -1,10 +1,11 @@
+import { formatEndDate } from '../../plan/until.js';
 import { formatTimestamp } from '../../text/shown.js';
 import type { AccessEvent, EventKind } from './events.js';
 
 const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
   deviceName === undefined ? device : `${deviceName} (${device})`;
 
-const untilOf = (until: string | undefined): string => (until === undefined ? '' : ` until ${formatTimestamp(until)}`);
+const untilOf = (until: string | undefined): string => (until === undefined ? '' : ` until ${formatEndDate(until)}`);
 
 const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> = {
   invited: () => 'invited',

@@ -82,6 +82,12 @@ export const expiryOptions = {
     'when the access ends: the last day in UTC (2030-01-31), a time with its zone, or a duration (8h, 30d)',
 };
 
+export const newRoleOptions = {
+  '--read <prefixes...>': 'create a role for the user that reads the keys with these prefixes',
+  '--write <prefixes...>': 'the same, for write access',
+  '--readwrite <prefixes...>': 'the same, for read and write access',
+};
+
 export const defaultDir = './quorate';
 
 /** What every command takes, besides --help. */

@@ -3,14 +3,16 @@ import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { hasTimer } from '../../operations/upkeep/timer.js';
 import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
-import { expiryRule, parseDuration, parseExpiry } from '../../plan/until.js';
-import { formatTimestamp } from '../../text/shown.js';
+import { expiryRule, formatEndDate, parseDuration, parseExpiry } from '../../plan/until.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
+/** The value of `--until` for a permanent role. */
+export const noEndDate = 'never';
+
 /** Converts `--until`, a date or a duration, to the plan's format. @throws WizardError `usage` */
 export function parseUntilOption({ until }: Pick<Options<'user grant'>, 'until'>, now: Date): string | undefined {
-  if (until === undefined) return undefined;
+  if (until === undefined || until === noEndDate) return undefined;
   const duration = parseDuration(until);
   const date = Number.isNaN(duration) ? until : new Date(now.getTime() + duration).toISOString().replace(/\.\d+/, '');
   const finding = expiryRule(date);
@@ -20,8 +22,7 @@ export function parseUntilOption({ until }: Pick<Options<'user grant'>, 'until'>
   return date;
 }
 
-export const formatGrantExpiry = (until: string): string =>
-  `until ${formatTimestamp(new Date(parseExpiry(until)).toISOString())} UTC`;
+export const formatGrantExpiry = (until: string): string => `until ${formatEndDate(until)}`;
 
 /** Neither engine has grants that expire, so something has to run at that time. */
 export async function explainGrantExpiry({ terminal, dir }: Context, plan: Plan): Promise<void> {

@@ -23,8 +23,8 @@ export async function findOpenWatches(
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,
   log: AccessLog,
 ): Promise<OpenWatches | undefined> {
-  const losses = [...log.users].flatMap(([user, { lostRoleAt }]) =>
-    lostRoleAt === undefined ? [] : { user, seconds: Date.parse(lostRoleAt) / 1000 },
+  const losses = [...log.users].flatMap(([user, { lastLost }]) =>
+    lastLost?.to === undefined ? [] : { user, seconds: Date.parse(lastLost.to) / 1000 },
   );
   if (engineFor(plan).closesRevokedConnections || losses.length === 0) return undefined;
   const tls = await rootTls(dir);

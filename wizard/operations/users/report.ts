@@ -3,11 +3,12 @@ import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { pathExists } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { reportAccess, type UserReport } from '../../access/desired/report.js';
-import { readAuthorities } from '../../access/dir-site.js';
+import { openDirSite, readAuthorities } from '../../access/dir-site.js';
 import type { AccessHistory } from '../../access/history/events.js';
 import { type AccessScope, readAccess } from '../../access/live.js';
 import { readPortalRecords } from '../../access/records/people.js';
 import { openPortalStore } from '../../access/records/synchronize.js';
+import { type AccessOfUsers, readResultingAccess } from '../../access/resulting.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import type { Plan } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
@@ -32,29 +33,45 @@ type ReportSession = Pick<Session, 'dir' | 'signal' | 'now'>;
 /** What the store has, or why that is unknown. */
 export type ObservedStore = Pick<AccessFacts, 'store' | 'records'> | { readonly unknown: string };
 
-export async function observeStore(
+/** Reads from the store as root, or says why it can't. */
+export async function tryReadingStore<Result>(
   plan: Plan,
-  { dir, signal }: ReportSession,
-  scope: AccessScope,
-): Promise<ObservedStore> {
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  read: (client: EtcdClient, late: AbortSignal) => Promise<Result>,
+): Promise<Result | { readonly unknown: string }> {
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   if (!(await pathExists(join(dir, (await adminFiles(dir)).certificate))))
     return { unknown: 'root has no certificate yet' };
-  const read = async (client: EtcdClient, late: AbortSignal): Promise<ObservedStore> => {
-    const portal = await openPortalStore(client, plan, dir);
-    const [store, stored] = await Promise.all([
-      readAccess(client, late, scope),
-      portal && readPortalRecords(portal, scope.users),
-    ]);
-    return { store, records: stored?.records };
-  };
   try {
     return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => read(client, late)));
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return { unknown: error.message };
   }
+}
+
+export const observeStore = (plan: Plan, session: ReportSession, scope: AccessScope): Promise<ObservedStore> =>
+  tryReadingStore(plan, session, async (client, late) => {
+    const portal = await openPortalStore(client, plan, session.dir);
+    const [store, stored] = await Promise.all([
+      readAccess(client, late, scope),
+      portal && readPortalRecords(portal, scope.users),
+    ]);
+    return { store, records: stored?.records };
+  });
+
+/** What these users can do now; undefined if the store can't be read. @throws WizardError `files-refused` */
+export async function observeUserAccess(
+  session: ReportSession,
+  plan: Plan,
+  names: readonly string[],
+): Promise<AccessOfUsers | undefined> {
+  const found = await tryReadingStore(plan, session, async (client, signal) => {
+    const site = await openDirSite(client, { plan, dir: session.dir, now: session.now(), signal, copies: 'store' });
+    return readResultingAccess(site, names);
+  });
+  return 'unknown' in found ? undefined : found;
 }
 
 /** The access that is in effect, for these users or all. @throws WizardError `files-refused` */

@@ -1,4 +1,3 @@
-import { quoteShellIfNeeded } from '#templates';
 import { readLiveAccess } from '../../../access/drift.js';
 import {
   arePermissionsEqual,
@@ -17,26 +16,22 @@ import { createPlanEditOptions } from '../../../operations/users/add.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
 import { rolePresets } from '../../../plan/presets.js';
-import { accessTypes } from '../../../plan/values.js';
-import { quoteIfNeeded, quoteValue } from '../../../text/shown.js';
+import { quoteIfNeeded } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan, requirePlanFile } from '../plan-file.js';
 import { warnOfOpenWatches } from '../user/grant.js';
+import { parsePrefixOptions } from './permissions.js';
 
 /** @throws WizardError `usage` */
 function roleFrom(given: Options<'role add' | 'role grant' | 'role revoke'>): Role {
   const { name, preset } = given;
   if (preset !== undefined && !Object.hasOwn(rolePresets, preset))
     throw usageErrorFromFindings([unknownChoiceFinding('--preset', preset, Object.keys(rolePresets))]);
-  const typed = accessTypes.flatMap((access) => (given[access] ?? []).map((prefix) => ({ access, prefix })));
-  const starred = typed.find(({ prefix }) => prefix.includes('*'));
-  if (starred !== undefined)
-    throw usageError(
-      `${quoteValue(starred.prefix)}: etcd has no wildcards`,
-      `a prefix covers all keys that begin with it: --${starred.access} ${quoteShellIfNeeded(starred.prefix.split('*')[0] ?? '')}`,
-    );
-  const permissions: PlanPermission[] = [...(rolePresets[preset ?? '']?.permissions ?? []), ...typed];
+  const permissions: PlanPermission[] = [
+    ...(rolePresets[preset ?? '']?.permissions ?? []),
+    ...parsePrefixOptions(given),
+  ];
   if (permissions.length === 0)
     throw usageError('no permission is given', 'add --read PREFIX, --write PREFIX, --readwrite PREFIX or --preset APP');
   return { name, permissions };

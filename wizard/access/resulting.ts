@@ -1,0 +1,66 @@
+// What a user can do according to the store, as it is shown after a grant and before an approval.
+
+import { formatEndDate, toPlanExpiry } from '../plan/until.js';
+import { quoteIfNeeded } from '../text/shown.js';
+import type { AccessFacts } from './desired/facts.js';
+import { type RoleReport, reportAccess } from './desired/report.js';
+import { hasEnded, isAfterRemoval } from './desired/user.js';
+import { type AccessSite, readAccessFacts } from './sync.js';
+import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
+import { formatPermissions } from './words.js';
+
+export interface HeldRole extends RoleReport {
+  /** `readwrite prefix /app/` */
+  readonly permissions: readonly string[];
+}
+
+export interface UserAccess {
+  readonly name: string;
+  /** Empty if the store has no such user. */
+  readonly roles: readonly HeldRole[];
+  /** The end date to propose for another role, in the plan's format. Set if all of the user's roles end. */
+  readonly proposedUntil: string | undefined;
+}
+
+export const rolePermissions = (store: UsersAndRoles, role: string): readonly string[] =>
+  formatPermissions(effectiveRolePermissions(store, role));
+
+/** A user without roles may be suspended, so the role that they lost last counts. */
+function proposeEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
+  const lost = facts.log.users.get(name)?.lastLost;
+  const suspended = lost !== undefined && isAfterRemoval(facts.removals.get(name), lost.from) ? [lost] : [];
+  const dates = (grants.length > 0 ? grants : suspended).map(({ until }) => until);
+  const until = dates.includes(undefined) ? undefined : dates.sort().at(-1);
+  return until === undefined || hasEnded({ until }, facts.now) ? undefined : toPlanExpiry(until);
+}
+
+/** Pure. @param facts with the permissions of the user's roles */
+export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
+  const grants = reportAccess(facts, true, [name])[0]?.grants ?? [];
+  const roles = grants
+    .filter(({ state }) => state !== 'pending')
+    .map((grant) => ({ ...grant, permissions: rolePermissions(facts.store, grant.role) }));
+  return { name, roles, proposedUntil: proposeEndDate(facts, name, grants) };
+}
+
+export interface AccessOfUsers {
+  /** Of one of the users who were read. */
+  of(name: string): UserAccess;
+  /** Of any role, such as a requested one. */
+  permissionsOf(role: string): readonly string[];
+}
+
+/** Changes nothing. @throws ClusterError · WizardError `files-refused` */
+export async function readResultingAccess(site: AccessSite, users: readonly string[]): Promise<AccessOfUsers> {
+  const facts = await readAccessFacts(site, { users });
+  return {
+    of: (name) => resultingAccess(facts, name),
+    permissionsOf: (role) => rolePermissions(facts.store, role),
+  };
+}
+
+/** `pay: readwrite prefix /pay/; until 2027-03-31` */
+export function describeRole({ role, permissions, until }: Pick<HeldRole, 'role' | 'permissions' | 'until'>): string {
+  const end = until === undefined ? 'no end date' : `until ${formatEndDate(until)}`;
+  return `${quoteIfNeeded(role)}: ${permissions.join(', ') || 'no permissions'}; ${end}`;
+}
