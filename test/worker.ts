@@ -1,7 +1,7 @@
 // AVA loads this into the process of every test file.
 
-import { appendFileSync } from 'node:fs';
-import { basename, delimiter, dirname } from 'node:path';
+import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { basename, delimiter, dirname, join } from 'node:path';
 import test, { registerCompletionHandler } from 'ava';
 
 /** How long the sockets and child processes of a test file may stay open after its last test. */
@@ -25,12 +25,23 @@ function startProgramsWith(node: string): void {
   process.env.PATH = `${dirname(node)}${delimiter}${process.env.PATH}`;
 }
 
+/**
+ * Gives this file, with everything that it starts, the same share of the CPU as each other file. Otherwise a file that starts
+ * twenty processes at once makes the requests of its neighbours time out.
+ */
+function takeEqualCpuShare(parent: string): void {
+  const group = mkdtempSync(join(parent, 'file-'));
+  writeFileSync(join(group, 'cgroup.procs'), String(process.pid));
+}
+
 /** @param interop how the paths of that suite's files begin */
 // biome-ignore lint/style/noDefaultExport: AVA calls it
 export default function setUpWorker({ interop }: { readonly interop: readonly string[] }): void {
   const { file } = test.meta;
   const node = process.env.QUORATE_INTEROP_NODE;
   if (node && interop.some((prefix) => file.includes(`/dist/test/${prefix}`))) startProgramsWith(node);
+  const group = process.env.QUORATE_TEST_CGROUP;
+  if (group) takeEqualCpuShare(group);
   failOnLeftovers(file);
   // scripts/durations.mjs reads it.
   process.on('exit', () =>

@@ -144,7 +144,8 @@ export class LocalCluster {
 
   /** A command line in a shell that has sourced the user's kit; `KITS` is the folder of all of them. */
   async shell(user: string, command: string, variables: Readonly<Record<string, string>> = {}): Promise<Ended> {
-    const env = { PATH: process.env.PATH, KITS: this.kits, ...variables };
+    // A wrong password is checked by each member in turn, which on a busy machine takes longer than etcdctl's two seconds.
+    const env = { PATH: process.env.PATH, KITS: this.kits, ETCDCTL_DIAL_TIMEOUT: '30s', ...variables };
     const script = `. "$0"; ${command}`;
     const child = spawn('sh', ['-c', script, join(this.dir, kitFiles(user).environment)], {
       env,
