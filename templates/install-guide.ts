@@ -32,6 +32,8 @@ export interface InstallGuide extends InstallSteps {
   readonly suffix: string;
   readonly startsWithAuth: boolean;
   readonly keepsHistory: boolean;
+  /** Whether the members' certificates last as long as the CA. */
+  readonly isLongLived: boolean;
   /** Absent if the hosts save no backups. */
   readonly hostBackups?: { readonly folder: string; readonly everyHours: number };
   /** Absent unless the portal runs on a member's host. */
@@ -39,6 +41,19 @@ export interface InstallGuide extends InstallSteps {
 }
 
 const codeBlock = (lines: readonly string[]): string => ['```sh', ...lines, '```'].join('\n');
+
+const renewalParagraphs: readonly string[] = [
+  '## Renew certificates',
+  '**Renewals and revocations take effect only when you copy the files.** Before the day that `quorate status` names:',
+  codeBlock(['quorate cert renew --all --dir ..']),
+  'Then pack, copy and unpack as for a change, without a restart. Give the users their renewed kits.',
+];
+
+const revocationParagraphs: readonly string[] = [
+  '## Certificates',
+  "The members' certificates last as long as the CA. `quorate status` announces its expiry a year ahead.",
+  '**Revocations take effect only when you copy the files:** pack, copy and unpack as for a change, without a restart.',
+];
 
 function packCommand({ members }: InstallGuide): string {
   const names = members.map(({ name }) => quoteShellIfNeeded(name)).join(' ');
@@ -118,10 +133,7 @@ export function installGuide(guide: InstallGuide): string {
     'Keep a copy of the parent folder in a safe place: it has the CA key.',
     '## Change the cluster',
     ...updateParagraphs(guide),
-    '## Renew certificates',
-    '**Renewals and revocations take effect only when you copy the files.** Before the day that `quorate status` names:',
-    codeBlock(['quorate cert renew --all --dir ..']),
-    'Then pack, copy and unpack as for a change, without a restart. Give the users their renewed kits.',
+    ...(guide.isLongLived ? revocationParagraphs : renewalParagraphs),
   ];
   return `${paragraphs.join('\n\n')}\n`;
 }

@@ -55,6 +55,7 @@ export async function signLeaf(
   const { signCertificate } = await loadSigningModule();
   const pem = await signCertificate({ serial, ...subject, ...usage, ...period }, signer);
   const certified = toCertified(chain, pem);
+  if (request.endsWithCa === true) return certified;
   return { ...certified, notes: lifetimeNotes(certified, computeValidity(now, days).notAfter) };
 }
 

@@ -34,6 +34,8 @@ export interface LeafRequest {
   /** Replaces a common name that OpenSSL would reject under the CA's name constraints, such as an IP address. */
   readonly fallbackCommonName?: string;
   readonly days: number;
+  /** Whether it is meant to expire with the CA, so that `days` is only an upper limit. */
+  readonly endsWithCa?: boolean;
 }
 
 /** What is wrong with a field of a request, or of a certificate that should match one. */

@@ -85,8 +85,8 @@ const both: readonly ExtendedUsage[] = ['serverAuth', 'clientAuth'];
  * certificates that have none.
  */
 const namelessClient = { ...leaf, extendedUsages: ['clientAuth'], nameKinds: [], namesRequired: false } as const;
-/** Maximum validity for machine clients, which renew automatically: three years, in case they go unmaintained. */
-const machineDaysMax = 1095;
+/** Maximum validity for kubeadm's clients, which renew automatically: three years, in case they go unmaintained. */
+const kubeadmDaysMax = 1095;
 
 export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Profile>> = {
   root: {
@@ -124,12 +124,12 @@ export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Pr
   // The common names are those of kubeadm.
   'healthcheck-client': {
     ...namelessClient,
-    daysMax: machineDaysMax,
+    daysMax: kubeadmDaysMax,
     commonNameDefault: 'kube-etcd-healthcheck-client',
   },
   'apiserver-etcd-client': {
     ...namelessClient,
-    daysMax: machineDaysMax,
+    daysMax: kubeadmDaysMax,
     commonNameDefault: 'kube-apiserver-etcd-client',
   },
   // etcd refuses to start a proxy whose certificate has a common name, since all its requests would run as that user.
@@ -139,9 +139,8 @@ export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Pr
     nameKinds: ['dns', 'ip'],
     namesRequired: true,
     commonName: 'absent',
-    daysMax: machineDaysMax,
   },
-  'metrics-client': { ...namelessClient, daysMax: machineDaysMax, commonNameDefault: 'metrics' },
+  'metrics-client': { ...namelessClient, commonNameDefault: 'metrics' },
 };
 
 /** A CA for client certificates: verifiers refuse servers below it (RFC 5280 4.2.1.12). */

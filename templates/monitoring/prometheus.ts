@@ -244,6 +244,7 @@ function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const { cluster, backupEveryHours, hostUpkeepUnit } = monitored;
   if (hostUpkeepUnit === undefined) return [];
   const hosts = labelSelector({ job: nodeExporterJobName(monitored), cluster });
+  const ca = labelSelector({ job: nodeExporterJobName(monitored), cluster, name: 'ca' });
   const runbook = `on the hosts: journalctl --unit=${hostUpkeepUnit}`;
   return [
     {
@@ -270,6 +271,14 @@ function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
       when: `quorate_host_upkeep_errors${hosts} > 0`,
       summary: 'upkeep on the host of {{ $labels.member }} fails, or its certificates are due for renewal',
       runbook,
+    },
+    {
+      name: 'CaEndsWithinAYear',
+      severity: 'warning',
+      lasts: '1h',
+      when: `min(quorate_host_certificate_not_after_timestamp_seconds${ca}) - time() < ${365 * daySeconds}`,
+      summary: 'the CA expires in {{ $value | humanizeDuration }}, and the cluster stops then',
+      runbook: 'on the machine with DIR: quorate cert rotate-ca',
     },
   ];
 }

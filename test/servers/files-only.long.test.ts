@@ -85,7 +85,7 @@ for (const engine of engineNames) {
       await runIn(host, inbox, commandsUnder(guide, '2.')[0]);
     }
     const firstStatus = await inGuideFolder(commandsUnder(guide, '3.')[0]);
-    t.regex(firstStatus, /not renewed on the hosts automatically; the first expires on \d{4}/);
+    t.notRegex(firstStatus, /not renewed/);
     t.notRegex(firstStatus, /quorate deploy/);
     if (engine === 'etcd') t.regex(firstStatus, /backups: upkeep has saved none yet/);
     for (const script of commandsUnder(guide, '4.')) await inGuideFolder(script);
@@ -107,7 +107,6 @@ for (const engine of engineNames) {
     await isSecuredAndIntact();
     const status = await quorate('status');
     t.regex(status, /last good backup: \d/);
-    t.regex(status, /not renewed on the hosts automatically/);
     t.notRegex(status, /saved none/);
     t.regex(await quorate('doctor'), /^0 errors/m);
 
@@ -132,7 +131,7 @@ for (const engine of engineNames) {
     t.regex(await quorate('plan --live'), /exit 0\n$/);
     await until('the history is compacted', async () => /has been compacted/.test(await readOld()));
 
-    await inGuideFolder(commandsUnder(guide, 'Renew')[0]);
+    t.regex(await quorate('cert renew --all'), /exit 0\n$/);
     t.regex(await inGuideFolder(apply), /member m3: needs its new files\n/);
     for (const host of hosts) {
       await copyFiles(guide, laptop, host);

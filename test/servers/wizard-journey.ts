@@ -49,15 +49,16 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   shell.press('Enter');
   await choose(shell, 'What will use it', 'my own applications', slowMs);
   await shell.reply(/Cluster name \(main\)/, '');
-  await choose(shell, 'How long', 'five years');
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
   t.regex(screen, /main is running as \S+, with mutual TLS and access control/);
-  t.notRegex(screen, /renewal is automatic/);
+  t.notRegex(screen, /renew/);
   const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
   const [, day = ''] = /=(\S+)/.exec(end) ?? [];
-  t.true(screen.includes(`The first expires on ${day}.`), screen);
-  t.true(Date.parse(day) - Date.now() > 4 * 365 * 86_400_000);
+  const [, announced = ''] = /Validity +until (\S+)/.exec(screen) ?? [];
+  // Midnight may have passed since the summary.
+  t.true(Math.abs(Date.parse(day) - Date.parse(announced)) <= 86_400_000, screen);
+  t.true(Date.parse(day) - Date.now() > 9 * 365 * 86_400_000);
   const [, connect = ''] = /\nConnect\n(.*\n.*)\n/.exec(screen) ?? [];
   t.regex(await shell.run(`(${connect.replace('\n', '; ')})`), /^OK$/m);
 
@@ -78,6 +79,6 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
 
   await h1.run('systemctl stop quorate-portal');
   const status = await shell.run('quorate status');
-  t.regex(status, /warning: certificates: renewal is not scheduled/);
+  t.notRegex(status, /warning: certificates/);
   t.regex(status, /warning: the portal: it does not respond/);
 }

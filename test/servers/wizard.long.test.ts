@@ -32,11 +32,13 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await shell.reply(/rejected that password\s+\? Password[^✔]*/, 'secret');
   await choose(shell, 'What will use it', 'Patroni', slowMs);
   await shell.reply(/Cluster name \(patroni\)/, 'demo');
-  t.regex(await choose(shell, 'How long', 'five years'), /can't type the sudo\s+password/);
+  await choose(shell, 'Install it now', 'Change something');
+  await choose(shell, 'Which answer', 'Validity');
+  await choose(shell, 'Validity of certificates', 'one year');
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
   const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) => new RegExp(` ${name}: (\\S+)`).exec(screen)?.[1]);
-  // The gateway certificate is valid for three years at most.
+  t.regex(screen, /can't\s+type\s+the\s+sudo\s+password/);
   const [, day] =
     /notAfter=(\S+)/.exec(await shell.run(`openssl x509 -in ${cert} -noout -enddate -dateopt iso_8601`)) ?? [];
   t.true(screen.includes(`The first expires on ${day}.`), screen);
@@ -88,13 +90,14 @@ atTerminal.test(
     await after(/hint: install sudo/, 'Try again');
     await after(/can't download\s+http:/, 'Use a file or another version of etcd');
     await shell.reply(/\(automatic\)/, '/srv/etcd');
-    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Renewal +automatic/);
+    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Validity +until/);
     await shell.shows(/created \/home/);
     shell.press('C-c');
     t.regex(await shell.ends(130), /your answers are saved/);
 
     const screen = await shell.run('quorate init admin@h1 --etcd /srv/etcd --yes');
-    t.regex(screen, /renewal is automatic.*Connect Kubernetes.*https:\/\/10\.78\.0\.11:2379/s);
+    t.regex(screen, /is running.*Connect Kubernetes.*https:\/\/10\.78\.0\.11:2379/s);
+    await shell.run('quorate upkeep --install');
     await laptop.stop();
     await laptop.boot();
     t.is(
@@ -120,7 +123,6 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
   await acceptHost(shell, '10.78.0.1');
   t.regex(await choose(shell, 'Which addresses', 'the private ones'), /private address 10\.78\.0\.11/);
   await shell.reply(/Cluster name \(main\)/, 'demo');
-  await choose(shell, 'How long', 'five years', slowMs);
   await choose(shell, 'Install it now', 'Install later');
   await shell.ends();
 
@@ -152,9 +154,9 @@ onServersWith('dpkg-deb').test('root installs a service from the Debian package,
   await promisify(execFile)(...admin(process.execPath, main, 'program', join(server.disk, 'srv/quorate.deb')));
   await copyFile('/usr/bin/etcd', join(server.disk, 'srv/etcd'));
   await server.run('dpkg-deb --fsys-tarfile /srv/quorate.deb | tar -xC / && rm /usr/bin/ssh /usr/bin/sudo');
-  t.regex(await server.run('quorate init localhost --etcd /srv/etcd --name solo --yes 2>&1'), /renewal is automatic/);
+  t.regex(await server.run('quorate init localhost --etcd /srv/etcd --name solo --yes 2>&1'), /solo is running/);
   t.is(
-    await server.run('systemctl is-active etcd quorate-upkeep-solo.timer; command -v quorate'),
+    await server.run('systemctl is-active etcd quorate-upkeep.timer; command -v quorate'),
     'active\nactive\n/usr/bin/quorate\n',
   );
   await copyFile('/usr/bin/etcdctl', join(server.disk, 'srv/etcdctl'));
@@ -164,7 +166,7 @@ onServersWith('dpkg-deb').test('root installs a service from the Debian package,
   await server.run('quorate deploy --yes && systemctl stop quorate-portal && quorate deploy --yes');
   t.like(JSON.parse(await server.run('quorate status --json')), {
     portal: { running: true },
-    renewal: { scheduled: true },
+    renewal: { scheduled: false, needed: false },
   });
   await t.throwsAsync(server.run('quorate init localhost --engine etcd --dir second --yes'), {
     message: /it has member m1 of cluster solo/,

@@ -70,6 +70,7 @@ const ofHost = (metric: string, name = 'm1'): string =>
 const fsync = (le: string): string => ofMember('etcd_disk_wal_fsync_duration_seconds_bucket', 'm1', `,le="${le}"`);
 const disk = (kind: string): string => `node_filesystem_${kind}_bytes{job="node-demo",fstype="ext4",mountpoint="/"}`;
 const renewal = ofUpkeep('certificate_renewal_timestamp_seconds', ',name="app"');
+const caExpiry = ofHost('certificate_not_after_timestamp_seconds').replace('}', ',name="ca"}');
 const checked = ofUpkeep('certificate_check_timestamp_seconds');
 
 type Series = Readonly<Record<string, number | string>>;
@@ -115,6 +116,8 @@ const cases: readonly (readonly [changes: Series, alerts: readonly string[]])[] 
   [{ [ofHost('backup_timestamp_seconds')]: daysAgo(2) }, ['HostBackupTooOld']],
   [{ [ofHost('backup_timestamp_seconds')]: daysAgo(2), [ofHost('backup_timestamp_seconds', 'm2')]: 0 }, []],
   [{ [ofHost('upkeep_errors')]: 1 }, ['HostUpkeepFails']],
+  [{ [caExpiry]: -daysAgo(366) }, []],
+  [{ [caExpiry]: -daysAgo(364) }, ['CaEndsWithinAYear']],
   [{ [checked]: daysAgo(1) }, ['UpkeepNotWatched']],
   [{ [checked]: '_x120' }, []],
   [{ [ofHost('upkeep_errors')]: '_x120' }, ['HostUpkeepNotWatched']],

@@ -5,6 +5,7 @@ import { readableExample } from '../access/example.js';
 import { fromPlanPermission, toEffectivePermissions } from '../access/rights.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
+import { userValidity } from '../plan/validity.js';
 import { kitFiles, kitFolder } from '../workspace/layout.js';
 import { privateFolderMode } from './artifact.js';
 import type { Artifact } from './kinds.js';
@@ -55,7 +56,7 @@ function certificateOf(plan: Plan, user: User): Artifact {
   const common = {
     path: files.certificate,
     title: `certificate of ${user.name}`,
-    request: { profile: 'client', commonName: user.name, names: [], days: plan.pki.certDays },
+    request: { profile: 'client', commonName: user.name, names: [], ...userValidity(plan, user) },
   } as const;
   if (user.key === 'elsewhere') return { kind: 'certificate', csrPath: files.csr, ...common };
   return { kind: 'key-pair', keyPath: files.key, keyType: user.keyType ?? plan.pki.keyType, ...common };

@@ -3,6 +3,7 @@ import { peerName, peerNameIn } from '#pki';
 import { engineFor } from '../engine/engines.js';
 import { isUnspecified } from '../plan/address.js';
 import { hasHostUpkeep, type Member, type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
+import { machineValidity } from '../plan/validity.js';
 import { requirePeerNameKept } from '../runtime/peer-domain.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
@@ -53,7 +54,7 @@ function keyPair(plan: Plan, member: Member, profile: 'server' | 'peer'): KeyPai
       commonName: member.name,
       names: memberAltNames(plan, member, profile),
       optionalNames: implicitAltNames(plan, member, profile),
-      days: plan.pki.certDays,
+      ...machineValidity(plan),
     },
   };
 }
@@ -70,7 +71,12 @@ function adminKeyPair(plan: Plan, { name }: Member): KeyPairArtifact[] {
       keyPath: join(memberFolder(name), upkeepFiles.key),
       title: `certificate of root on the host of ${name}`,
       keyType: plan.pki.keyType,
-      request: { profile: 'client', commonName: rootUserAndRole, names: [hostAdminUri(name)], days: plan.pki.certDays },
+      request: {
+        profile: 'client',
+        commonName: rootUserAndRole,
+        names: [hostAdminUri(name)],
+        ...machineValidity(plan),
+      },
     },
   ];
 }

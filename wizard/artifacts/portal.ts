@@ -4,6 +4,7 @@ import { portalUnit } from '#templates';
 import type { Plan, PortalSettings } from '../plan/plan.js';
 import { clientUrl } from '../plan/plan.js';
 import { listenAddressOf } from '../plan/portal-listen.js';
+import { machineValidity } from '../plan/validity.js';
 import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/host-layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { memberTree, portalFiles, portalFolder, providerCaFile } from '../workspace/layout.js';
@@ -32,6 +33,8 @@ export const oidcCaFiles = ({ signIn, jobs = [] }: PortalSettings): readonly str
 
 /** The common name of the portal's certificate if the CA forbids its IP address there. No user can have this name. */
 export const portalFallbackName = 'Quorate portal';
+
+export const portalCaName = ({ cluster }: Plan): string => `${cluster.name} clients CA`;
 
 const authorityDays = 365;
 /** Safari rejects server certificates that are valid for more than 825 days, also those of a private CA. */
@@ -77,9 +80,9 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       kind: 'client-authority',
       path: at('authority'),
       keyPath: at('authorityKey'),
-      commonName: `${cluster.name} clients CA`,
+      commonName: portalCaName(plan),
       keyType,
-      days: authorityDays,
+      ...machineValidity(plan, authorityDays),
       peerDomain: pki.peerDomain,
       neighbour: portal.key === undefined ? server : undefined,
     },

@@ -13,6 +13,7 @@ import type { Finding } from '../errors/finding.js';
 import { unknownChoiceFinding, usageErrorFromFindings, validateNumberFlag } from '../errors/usage.js';
 import { hasCluster, type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
+import { isLongLivedProfile, type PlannedValidity, untilCaExpires } from '../plan/validity.js';
 import type { AdHocIssueRequest } from './issue-one.js';
 import { type CertificateHolder, checkHolderName } from './issue-one.js';
 import { parseAltNames, toSafeFileName } from './typed-names.js';
@@ -102,7 +103,7 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
     commonName: holder === 'none' ? '' : name.slice(0, commonNameLengthMax),
     names: [...own, ...(holder !== 'user' && !isLabel ? [name] : []), ...names],
     ...(isPlanned && { optionalNames: implicitAltNames(plan, member, choice).filter((each) => !names.includes(each)) }),
-    days: days === undefined ? daysOf(choice, plan) : Number(days),
+    ...(days === undefined ? defaultValidity(choice, plan) : { days: Number(days) }),
     keyType: keyType ?? found.keyType ?? member?.keyType ?? user?.keyType ?? plan.pki.keyType,
     fileName: holder === 'user' ? name : toSafeFileName(name),
     notes:
@@ -117,9 +118,10 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
 const holderOf = ({ commonName, extendedUsages }: Profile): CertificateHolder =>
   commonName === 'absent' ? 'none' : extendedUsages.includes('serverAuth') ? 'member' : 'user';
 
-function daysOf(choice: ProfileChoice, { pki }: Plan): number {
+function defaultValidity(choice: ProfileChoice, plan: Plan): PlannedValidity {
+  if (isLongLivedProfile(plan, choice)) return untilCaExpires;
   const { daysDefault, daysMax } = resolveProfile(choice);
-  return typeof choice === 'string' ? Math.min(pki.certDays, daysMax) : daysDefault;
+  return { days: typeof choice === 'string' ? Math.min(plan.pki.certDays, daysMax) : daysDefault };
 }
 
 const unknownUser = (name: string): string =>

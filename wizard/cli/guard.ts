@@ -3,6 +3,7 @@
 import pLimit from 'p-limit';
 import type { ExitCode } from '../errors/errors.js';
 import type { ChangeEffects } from '../operations/guard.js';
+import { ensureRootKit } from '../operations/root-kit.js';
 import { type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { Context, GlobalOptions, ParsedCommand } from './commands/command.js';
 import type { Options } from './commands/options.js';
@@ -36,11 +37,17 @@ export function runGuarded(
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const mayChange = command.changesDir || command.changesCluster || command.changesLedger;
-  // The guard loads every runtime, which commands that only read do not need.
-  return withSshPool(poolOptions(context, given), async () =>
-    mayChange ? (await import('../operations/guard.js')).guardChange(context, effectsOf(command, given), run) : run(),
-  );
+  return withSshPool(poolOptions(context, given), async () => {
+    if (given.dryRun !== true && !leavesRootKit.test(command.name)) await ensureRootKit(context);
+    if (!mayChange) return run();
+    // The guard loads every runtime, which commands that only read do not need.
+    return (await import('../operations/guard.js')).guardChange(context, effectsOf(command, given), run);
+  });
 }
+
+/** Commands that do not sign in as root, and `plan`, which changes no file. */
+const leavesRootKit =
+  /^(plan|down|pull|logs|program|completion|version|join|user (renew|request)|cert (?!revoke|rotate-ca).*)$/;
 
 type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
 

@@ -22,6 +22,7 @@ import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import type { Session } from '../workspace/session.js';
 import { accessDriftFindings, authFindings, userCertificateFindings } from './access.js';
+import { validityFindings } from './expiry.js';
 import {
   checkDiskSpace,
   futureBackupFindings,
@@ -44,6 +45,7 @@ import type { MemberStatusResponse } from './members.js';
 import { hashFindings, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
 import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 import { servedFindings } from './served.js';
+import { unneededCertificateFindings } from './unneeded.js';
 
 const timeoutMs = 4_000;
 /** Users and roles are read one by one, and on etcd each read goes through Raft. */
@@ -71,7 +73,9 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
     checkDiskSpace(dir),
     systemdUnitFindings(plan, dir),
     staleCaFindings(plan, dir),
-    upkeepFindings(dir, now()),
+    validityFindings(plan, dir),
+    unneededCertificateFindings(plan, dir, now()),
+    upkeepFindings(plan, dir, now()),
     futureBackupFindings(plan, dir, now()),
     adoptedFindings(plan, dir),
   ]);
@@ -89,7 +93,7 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
       ),
     ),
     writablePathFindings(dir),
-    upkeepFindings(dir, now()),
+    upkeepFindings(plan, dir, now()),
     futureBackupFindings(plan, dir, now()),
   ]);
   return [

@@ -1,5 +1,13 @@
 import { join } from 'node:path';
-import { describeEntry, type InventoryEntry, needsRenewal } from '../certificates/inventory/entry.js';
+import {
+  caAnnouncementTime,
+  describeEntry,
+  type InventoryEntry,
+  needsRenewal,
+} from '../certificates/inventory/entry.js';
+import { command } from '../errors/hints.js';
+import { isFilesOnly, type Plan } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
@@ -20,11 +28,21 @@ function expiryFinding(entry: InventoryEntry, where: string): DoctorFinding {
   return isRenewable ? { ...found, command: ['cert', 'renew'] } : found;
 }
 
+/** Offers long-lived certificates for a cluster on hosts, until its plan makes the choice. */
+export async function validityFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
+  const isOnHosts = isFilesOnly(plan) || (await runtimeFor(plan).driver.isDeployed(dir));
+  if (plan.pki.longLived !== undefined || !isOnHosts || !runtimeFor(plan).layout.hasMemberFiles) return [];
+  const what = `they last ${plan.pki.certDays} days, and could last as long as the CA`;
+  const hint = `in the plan, set longLived: true under pki and for each application's user, and run ${command('apply')}; false ends this note`;
+  return [doctorInfoFinding('renewal-avoidable', 'certificates', what, hint)];
+}
+
 /** Adds what the inventory knows beyond the checks of files and endpoints, and gives those its hints. Pure. */
 export function withExpiryFindings(
   found: readonly DoctorFinding[],
   inventory: readonly InventoryEntry[],
   dir: string,
+  now: Date,
 ): readonly DoctorFinding[] {
   const placeOf = ({ kind, where }: InventoryEntry): string =>
     ['ca', 'portal-ca', 'crl', 'file', 'supplied'].includes(kind) ? join(dir, where) : where;
@@ -35,7 +53,12 @@ export function withExpiryFindings(
   const unknown = inventory.filter(
     ({ kind, standing }) => standing === 'unknown' && ['kubeadm', 'device'].includes(kind),
   );
+  const announced = inventory.filter(
+    ({ kind, standing, certificate }) =>
+      kind === 'ca' && standing === 'current' && certificate !== undefined && now >= caAnnouncementTime(certificate),
+  );
   return [
+    ...announced.map((entry) => expiryFinding({ ...entry, advisory: true }, placeOf(entry))),
     ...found.map((each) => (isAboutExpiry(each) ? { ...each, hint: hints.get(each.where) ?? each.hint } : each)),
     ...due.filter((entry) => !reported.has(placeOf(entry))).map((entry) => expiryFinding(entry, placeOf(entry))),
     ...unknown.map((entry) => doctorInfoFinding('expiry-unknown', entry.where, describeEntry(entry))),

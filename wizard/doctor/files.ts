@@ -8,6 +8,7 @@ import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { serviceName } from '../plan/plan.js';
+import { runsUnattended } from '../plan/validity.js';
 import { unitFolder } from '../runtime/host-layout.js';
 import { probeMemberPorts, probePort } from '../runtime/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -118,8 +119,8 @@ export const futureBackupFindings = async (plan: Plan, dir: string, now: Date): 
 const trialMs = 7 * dayMs;
 
 /** Checks that `quorate upkeep` has ever run. */
-export async function upkeepFindings(dir: string, now: Date): Promise<DoctorFinding[]> {
-  if (Object.keys(await readUpkeepResults(dir)).length > 0) return [];
+export async function upkeepFindings(plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> {
+  if (runsUnattended(plan) || Object.keys(await readUpkeepResults(dir)).length > 0) return [];
   const made = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate)).catch(() => undefined);
   if (made === undefined || now.getTime() - made.notBefore.getTime() < trialMs) return [];
   return [doctorInfoFinding('upkeep-absent', 'upkeep', 'quorate upkeep has never run', command('upkeep --install'))];

@@ -178,6 +178,8 @@ const ownReasons = {
   'unit-differs': 'the member on this host does not run as planned',
   'port-taken': "the member can't start while another program uses the port",
   'upkeep-absent': 'unless another tool handles upkeep, certificates expire and there are no backups',
+  'renewal-avoidable': 'the cluster stops if renewal does; in return, a key that leaks unnoticed expires sooner',
+  'certificate-unneeded': 'anyone who finds its key, such as on an old disk, can use it until it is revoked',
   'renewal-unscheduled': 'members and clients reject expired certificates, so the cluster stops on that day',
   'portal-down': 'invitations do not work, kits from the portal expire, and leavers are not detected',
   'user-unverified': 'a user who has left keeps their roles until the portal suspends them',

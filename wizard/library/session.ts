@@ -7,6 +7,7 @@ import { exitCodes, WizardError } from '../errors/errors.js';
 import { withDir } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
 import { guardChange } from '../operations/guard.js';
+import { ensureRootKit } from '../operations/root-kit.js';
 import { currentSshPool, withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { PassphraseSource } from '../workspace/authority.js';
 import { planFile } from '../workspace/layout.js';
@@ -51,6 +52,7 @@ export function withSession<Result>(
   return withDir(dir, async () => {
     try {
       signal.throwIfAborted();
+      await ensureRootKit(session);
       return await withSshPool({ signal, warn: onWarning }, () => work(session));
     } catch (error) {
       if (signal.aborted) throw new WizardError('cancelled', 'the operation was aborted', { cause: error });

@@ -32,7 +32,7 @@ export interface ChangeEffects {
 }
 
 /** Undefined for a missing or invalid plan, which the command reports if it needs one. */
-async function validPlan(dir: string): Promise<Plan | undefined> {
+export async function validPlan(dir: string): Promise<Plan | undefined> {
   const path = join(dir, planFile);
   try {
     return parsePlanText((await readTextIfPresent(path)) ?? '', path).plan;

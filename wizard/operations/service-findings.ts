@@ -7,6 +7,7 @@ import { WizardError } from '../errors/errors.js';
 import { command, type Hint } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { hasHostUpkeep, isFilesOnly, portalUrl } from '../plan/plan.js';
+import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../workspace/session.js';
 import { portalPlacementAdvice } from './portal/placement.js';
@@ -18,6 +19,8 @@ export interface ServiceStatus {
     readonly scheduled: boolean;
     /** Set if the user copies the files to the hosts, so that no timer can renew their certificates. */
     readonly manual?: true;
+    /** False if the cluster's certificates last as long as the CA. */
+    readonly needed?: false;
     readonly problem?: string;
     readonly remedy?: string | undefined;
     readonly firstExpiry?: string | undefined;
@@ -46,10 +49,12 @@ async function observeRenewal(
 ): Promise<ServiceStatus['renewal']> {
   if (!(await runtimeFor(plan).driver.isDeployed(dir))) {
     if (!(await hasCopiedFiles(plan, dir, responds))) return undefined;
+    if (isLongLived(plan)) return { scheduled: false, manual: true, needed: false };
     const problem = 'they are not renewed on the hosts automatically';
     return { scheduled: false, manual: true, problem, firstExpiry: await firstExpiryDay(plan, dir) };
   }
   const gap = await findRenewalGap(plan, { dir, signal });
+  if (isLongLived(plan)) return { scheduled: gap === undefined, needed: false };
   return gap === undefined
     ? { scheduled: true }
     : { scheduled: false, problem: gap.what, remedy: gap.hint, firstExpiry: await firstExpiryDay(plan, dir) };
@@ -91,12 +96,13 @@ export function serviceFindings(
   lastBackup: string | undefined,
 ): readonly DoctorFinding[] {
   const findings: DoctorFinding[] = [];
-  if (renewal?.scheduled === false) {
+  if (renewal?.scheduled === false && renewal.needed !== false) {
     const what = `${renewal.problem}; the first expires on ${renewal.firstExpiry ?? 'an unknown day'}`;
     findings.push(doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, renewalSteps(renewal)));
   }
   // Backups on the hosts have findings of their own.
-  if (renewal?.manual && lastBackup === undefined && !hasHostUpkeep(plan))
+  const lacksTimer = renewal?.manual === true || renewal?.needed === false;
+  if (lacksTimer && lastBackup === undefined && !hasHostUpkeep(plan))
     findings.push(
       doctorAdvisoryFinding('upkeep-absent', 'backups', 'upkeep has saved none yet', [
         { command: ['upkeep', '--install'] },

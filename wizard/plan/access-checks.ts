@@ -158,6 +158,9 @@ function keysElsewhere({ users }: PlanParts): PlanFinding[] {
       ...(value.name === rootUserAndRole
         ? [errorFinding([...path, 'key'], 'not possible for root: quorate signs in with this key')]
         : []),
+      ...(value.longLived === true && value.key === 'portal'
+        ? [errorFinding([...path, 'longLived'], 'has no effect with key: portal')]
+        : []),
       ...(value.keyType === undefined
         ? []
         : [errorFinding([...path, 'keyType'], `has no effect with key: ${value.key}`)]),

@@ -13,6 +13,7 @@ const comments: readonly (readonly [path: readonly string[], comment: string])[]
   [['cluster', 'filesOnly'], 'you copy the files to the hosts, as members/README.md describes'],
   [['upkeep', 'onHosts'], 'timers on the hosts back up, compact and defragment the store'],
   [['pki', 'keyType'], 'ecdsa-p256 | ecdsa-p384 | ed25519 | rsa-2048 | rsa-3072 | rsa-4096'],
+  [['pki', 'longLived'], 'certificates of members, and of users with this field, last as long as the CA'],
   [
     ['access', 'users'],
     'users sign in with their certificates; password: true also allows a password, which is not stored here',

@@ -114,6 +114,8 @@ export const userSchema = z.strictObject({
   until: z.record(z.string(), stringWithRule(expiryRule)).exactOptional(),
   /** Whether the user can also sign in with a password. */
   password: z.boolean().default(false),
+  /** For applications: the certificate lasts as long as the CA, instead of `pki.certDays`. */
+  longLived: z.boolean().exactOptional(),
   /** Key type of the certificate; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
   /** `elsewhere`: the user created the key and sent a request. `portal`: the user was invited, and gets certificates there. */
@@ -191,6 +193,8 @@ export const pkiSchema = z.strictObject({
   /** Validity of the intermediate CA. */
   intermediateDays: authorityDays.exactOptional(),
   certDays: numberWithRule(certificateDaysRule).default(defaultPki.certDays),
+  /** Whether the certificates of members and other machines last as long as the CA, instead of `certDays`. */
+  longLived: z.boolean().exactOptional(),
   /** PKCS#11 URI (RFC 7512) of the CA key, if it is on a token. */
   key: stringWithRule(pkcs11UriRule).exactOptional(),
   /**

@@ -6,6 +6,7 @@ import { installGuide, quoteShellIfNeeded } from '#templates';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
+import { isLongLived } from '../plan/validity.js';
 import { installGuideFile, memberTree } from '../workspace/layout.js';
 import type { HostLayout } from './host-layout.js';
 import { hostUpkeepSettings } from './host-upkeep.js';
@@ -25,6 +26,7 @@ function guideFile(plan: Plan, layout: HostLayout): RuntimeFile {
     })),
     suffix: layout.suffix,
     startsWithAuth: engineFor(plan).readsInitialAccess,
+    isLongLived: isLongLived(plan),
     keepsHistory: upkeep?.keepHistory === true,
     ...(hasHostUpkeep(plan) && { hostBackups: hostUpkeepSettings(plan).backups }),
     ...(portal?.member !== undefined && { portal: { member: portal.member, unit: basename(layout.portalUnit) } }),

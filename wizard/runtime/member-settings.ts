@@ -14,6 +14,7 @@ import {
   type Plan,
   peerUrl,
 } from '../plan/plan.js';
+import { isLongLived } from '../plan/validity.js';
 import { crlFileName, memberFiles, memberFolder } from '../workspace/layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
@@ -33,10 +34,11 @@ function clientListeners(member: Member, hasOwnHost: boolean): string[] {
   return [host, ...loopback].map((each) => httpsUrl(each, member.clientPort));
 }
 
-/** Without upkeep, which nothing schedules for copied files, the history of keys would fill the store. */
+/** Where no upkeep is scheduled, the history of keys would fill the store. */
 function compactionDefaults(plan: Plan, member: Member): Variables {
   const isConfigured = effectiveSettings(plan, member)['auto-compaction-mode'] === 'revision';
-  if (!isFilesOnly(plan) || plan.upkeep?.keepHistory === true || isConfigured) return {};
+  const mayLackUpkeep = isFilesOnly(plan) || (isLongLived(plan) && plan.cluster.run === 'static-pod');
+  if (!mayLackUpkeep || plan.upkeep?.keepHistory === true || isConfigured) return {};
   return { ETCD_AUTO_COMPACTION_RETENTION: '24h' };
 }
 

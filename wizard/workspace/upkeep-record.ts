@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { backupSettings, hasCluster, type Plan } from '../plan/plan.js';
+import { runsUnattended } from '../plan/validity.js';
 import { isInFuture } from '../system/future.js';
 import { StateSection } from './state.js';
 
@@ -75,7 +76,8 @@ export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<b
 export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
   const everyMs = backupSettings(plan).everyHours * 3_600_000;
   const ago = (time: string): number => now.getTime() - Date.parse(time);
-  return Object.entries(await readUpkeepResults(dir)).flatMap(([name, { ranAt, errors, failingSince }]) => {
+  return Object.entries(await readUpkeepResults(dir)).flatMap(([name, { ranAt, errors, failingSince, manualOnly }]) => {
+    if (manualOnly === true && runsUnattended(plan)) return [];
     if (isInFuture(Date.parse(ranAt), now)) return [`${name}: last run ${ranAt}, which is in the future`];
     if (ago(ranAt) > 2 * everyMs) return [`${name}: last run ${ranAt}`];
     // Less than a whole interval, because the timer's delay varies.

@@ -99,6 +99,31 @@ const keyTypes: Round = {
   followUp: (cluster, printed) => cluster.followHints(printed, 'cert renew'),
 };
 
+const nineYears = 9 * 365;
+
+const longLived: Round = {
+  rows: [
+    {
+      edits: [set('pki.longLived', true)],
+      outcome: 'in effect',
+      check: (cluster) =>
+        cluster.atEveryMember(async (member) => {
+          for (const port of ['clientPort', 'peerPort'] as const)
+            assert.ok(daysLeft(await servedCertificate(cluster, member, port)) > nineYears);
+        }),
+    },
+    {
+      edits: [set('access.users[app].longLived', true)],
+      outcome: 'in effect',
+      async check(cluster) {
+        const kit = newKit(cluster, 'app');
+        assert.ok(daysLeft(new X509Certificate(await readFile(kit.certificate))) > nineYears);
+        await request(cluster, kit, 'get /app/first');
+      },
+    },
+  ],
+};
+
 const peerDomain: Round = {
   rows: [
     {
@@ -131,5 +156,5 @@ export const certificatesTopic: Topic = {
     add('pki.profiles', profile('b', { usages: ['serverAuth', 'clientAuth'], names: ['dns', 'ip'] })),
     add('pki.profiles', profile('e', { names: ['uri'] })),
   ],
-  rounds: [profiles, keyTypes, peerDomain, otherPeerDomain],
+  rounds: [profiles, keyTypes, longLived, peerDomain, otherPeerDomain],
 };

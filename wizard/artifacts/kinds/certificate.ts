@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 import {
+  type Certificate,
+  dayMs,
   type ExistingKeyPair,
   type KeyType,
   keyPairFindings,
@@ -20,6 +22,7 @@ import {
   writeKeyPair,
 } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import type { PlannedValidity } from '../../plan/validity.js';
 import { type ArtifactChange, type ArtifactKind, artifactPhases, createChange } from '../artifact.js';
 import { isSignedByServerCa, needsNewKey, openIssuer } from '../issuer.js';
 import type { PkiState } from '../reference.js';
@@ -76,8 +79,21 @@ export function compareCertificate(
     const action = wrong.field === 'validity' ? 'renew' : 'replace';
     return { action, because, ...(found.notAfter <= now && { expiredSerial: found.serial }) };
   }
-  if (now < renewalTime(found)) return undefined;
-  return { action: 'renew', because: `expires ${found.notAfter.toISOString()}` };
+  return compareValidity(artifact.request, found, authority.certificate, now);
+}
+
+/** A changed `certDays` waits for the next renewal. `longLived` does not, because no renewal may follow. */
+export function compareValidity(
+  { days, endsWithCa }: PlannedValidity,
+  found: Certificate,
+  ca: Certificate,
+  now: Date,
+): ArtifactChange | undefined {
+  const expires = `expires ${found.notAfter.toISOString()}`;
+  if (now >= renewalTime(found)) return { action: 'renew', because: expires };
+  const hasFullLifetime = +found.notAfter - +found.notBefore > (days - 1) * dayMs;
+  if (endsWithCa !== true || hasFullLifetime || found.notAfter >= ca.notAfter) return undefined;
+  return { action: 'renew', because: `${expires}, and should last as long as the CA` };
 }
 
 export function requestMissing(user: string, path: string): WizardError {

@@ -9,23 +9,22 @@ import {
   permitsName,
   readExistingKeyPair,
   readKeyIfPresent,
-  renewalTime,
   replaceKeyPair,
 } from '#pki';
+import type { PlannedValidity } from '../../plan/validity.js';
 import { type ArtifactKind, createChange } from '../artifact.js';
 import { needsNewKey, openIssuer } from '../issuer.js';
 import { revokeServerKey } from '../leaked-key.js';
-import { type KeyPairArtifact, keyPairKindBase } from './certificate.js';
+import { compareValidity, type KeyPairArtifact, keyPairKindBase } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */
-export interface ClientAuthorityArtifact {
+export interface ClientAuthorityArtifact extends PlannedValidity {
   readonly kind: 'client-authority';
   /** Path of the certificate. */
   readonly path: string;
   readonly keyPath: string;
   readonly commonName: string;
   readonly keyType: KeyType;
-  readonly days: number;
   readonly peerDomain?: string | undefined;
   /** A key on the same machine, which has leaked too if the CA is revoked. */
   readonly neighbour?: KeyPairArtifact | undefined;
@@ -35,7 +34,7 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
   ...keyPairKindBase,
   called: 'CA',
   title: ({ commonName }) => `key and certificate of ${commonName}`,
-  compare: ({ peerDomain }, { key, certificate, between }, { authority, revokedSerials, now }) => {
+  compare: ({ peerDomain, ...validity }, { key, certificate, between }, { authority, revokedSerials, now }) => {
     if (certificate === undefined) return createChange;
     if (key !== 'matches') return { action: 'replace', because: 'its key is missing or does not match' };
     if (authority.state !== 'whole') return { action: 'replace', because: 'the CA is new' };
@@ -47,8 +46,7 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
       return { action: 'replace', because: `the certificate of ${commonName} has changed` };
     if (peerDomain !== undefined && permitsName([certificate], peerNameIn(peerDomain)))
       return { action: 'replace', because: 'pki.peerDomain has changed' };
-    if (now < renewalTime(certificate)) return undefined;
-    return { action: 'renew', because: `expires ${certificate.notAfter.toISOString()}` };
+    return compareValidity(validity, certificate, authority.certificate, now);
   },
   // A revoked CA gets a new key, so that the holder of the old key can no longer sign.
   make: async (run, { path, keyPath, commonName, keyType, days, peerDomain, neighbour }) => {

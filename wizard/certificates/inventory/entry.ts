@@ -72,6 +72,10 @@ export function dueTime(kind: EntryKind, validity: Validity): Date {
   return new Date(Math.max(+validity.notAfter - days * dayMs, +earlyRenewalTime(validity)));
 }
 
+/** A cluster that is left alone may not be looked at for months, so its CA is mentioned a year before it expires. */
+export const caAnnouncementTime = (validity: Validity): Date =>
+  new Date(Math.max(+validity.notAfter - 365 * dayMs, +earlyRenewalTime(validity)));
+
 export function standingOf(kind: EntryKind, validity: Validity, now: Date): RenewalState {
   if (now >= validity.notAfter) return 'expired';
   if (now < validity.notBefore) return 'not-yet-valid';

@@ -34,7 +34,7 @@ function* selectRecent(ledgers: readonly Ledger[], now: Date): Generator<LedgerE
 }
 
 /** Searches for the issuer's name, because parsing the certificates of thousands of devices takes seconds. */
-function isFromPortal({ cluster }: Plan, ledgers: readonly Ledger[], { profile, serial }: LedgerEntry): boolean {
+export function isFromPortal({ cluster }: Plan, ledgers: readonly Ledger[], { profile, serial }: LedgerEntry): boolean {
   const base64 = profile === 'client' ? findCertificatePem(ledgers, serial)?.split('-----')[2] : undefined;
   return base64 !== undefined && Buffer.from(base64, 'base64').includes(`${cluster.name} clients CA`);
 }

@@ -21,6 +21,7 @@ import { WizardError } from '../../errors/errors.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
+import { isLongLivedProfile, untilCaExpires } from '../../plan/validity.js';
 import { didYouMean } from '../../text/nearest.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
@@ -147,6 +148,7 @@ async function ofProfile(plan: Plan, dir: string, profile: string): Promise<read
       names: names.map(({ value }) => value),
       ...(organization === undefined ? {} : { organization }),
       days: Math.min(resolveProfile(choice).daysMax, Math.max(1, Math.round((+notAfter - +notBefore) / dayMs))),
+      ...(isLongLivedProfile(plan, choice) && untilCaExpires),
     };
     return [{ kind: 'key-pair', path, keyPath, title: `${profile} certificate of ${name}`, keyType, request }];
   });

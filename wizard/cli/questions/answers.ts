@@ -100,12 +100,14 @@ export function accessOf(answers: Answers, users = answeredUsers(answers)): Plan
       .filter((access) => access === user.access)
       .map((access) => ({ name: roleOf(user), permissions: [{ access, prefix: user.prefix }] })),
   );
+  const all = [
+    ...first.users,
+    ...users.map((user) => ({ name: user.name, roles: [roleOf(user)], password: user.password })),
+  ];
   return {
     roles: [...first.roles, ...roles],
-    users: [
-      ...first.users,
-      ...users.map((user) => ({ name: user.name, roles: [roleOf(user)], password: user.password })),
-    ],
+    // The first user is the application. The others may be people.
+    users: all.map((user, at) => (at === 0 && answers.validity === 'long' ? { ...user, longLived: true } : user)),
   };
 }
 
@@ -163,7 +165,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
     },
     // A placeholder until the first member is known, so that every other rule can be checked already.
     members: members.length > 0 ? members : [{ name: 'm1', host: 'm1' }],
-    pki: { ...defaultPki, certDays: Number(answers.certDays ?? defaultPki.certDays) },
+    pki: { ...defaultPki, ...(answers.validity !== undefined && { longLived: answers.validity === 'long' }) },
     access: accessOf(answers),
     ...(onHosts && { upkeep: { onHosts } }),
   };

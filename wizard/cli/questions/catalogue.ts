@@ -12,7 +12,7 @@ import { parseMemberLine, printMemberLine } from './member-line.js';
 import type { InterviewEnvironment, MachineFacts } from './observation.js';
 import { otherSetups } from './other-setups.js';
 import { type Answers, assumed, type Question, type TextQuestion, textAnswer } from './question.js';
-import { renewalQuestions, serverQuestions } from './server-questions.js';
+import { serverQuestions, validityQuestion } from './server-questions.js';
 import { engineLabels } from './summary.js';
 import { createChoiceQuestion } from './task.js';
 import { accessQuestions } from './user-questions.js';
@@ -119,7 +119,7 @@ async function* allQuestions(answers: Answers, environment: InterviewEnvironment
   yield* accessQuestions(answers);
   if (asksName) yield permanentNameQuestion(answers);
   yield* caQuestions(answers, environment.checks);
-  yield* renewalQuestions(answers, environment);
+  if (run !== 'local' && run !== 'statefulset') yield assumed(validityQuestion(answers));
 }
 
 /** The first question that has no answer yet; undefined when all have one. */

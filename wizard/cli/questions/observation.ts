@@ -3,7 +3,6 @@ import { networkInterfaces } from 'node:os';
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { findEtcdTool } from '../../engine/etcd-tools.js';
 import type { WizardError } from '../../errors/errors.js';
-import type { Finding } from '../../errors/finding.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Plan } from '../../plan/plan.js';
 import type { PortProbe } from '../../runtime/ports.js';
@@ -32,7 +31,6 @@ export interface SetupChecks {
   survey(servers: string): Promise<readonly ServerFacts[] | WizardError>;
   /** Gets the release, and checks the hosts. */
   preflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined>;
-  renewalObstacles(plan: Plan): Promise<readonly Finding[]>;
   ownCa(files: CaFiles, plan: Plan): Promise<CheckedCa | WizardError>;
   canBuildImage(): Promise<boolean>;
   forgetFailures(): void;
@@ -43,7 +41,6 @@ export interface InterviewEnvironment {
   readonly probe: PortProbe;
   readonly observed: MachineFacts;
   readonly checks: SetupChecks;
-  readonly now: Date;
   /** Whether the command line has decided the cluster's name. */
   readonly knowsName?: boolean;
 }

@@ -1,23 +1,16 @@
 // The questions for members on servers, one of which may be this machine.
 
-import { dayMs, profiles } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { encryptedCaObstacle } from '../../operations/upkeep/renewal.js';
-import { applicationOf, applications } from '../../plan/applications.js';
-import type { Plan } from '../../plan/plan.js';
 import { publicAddress } from '../../plan/server-addresses.js';
 import { parseServerList } from '../../plan/server-list.js';
-import { defaultPki } from '../../plan/values.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
-import { choseFilesOnly, memberIds, planFromAnswers, planQuestion, serversText, uncheckedId } from './answers.js';
+import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
 import { printMemberLine } from './member-line.js';
 import type { InterviewEnvironment, SetupChecks } from './observation.js';
 import { type Answers, assumed, type Question } from './question.js';
 import { createChoiceQuestion } from './task.js';
-
-const longCertDays = 1825;
 
 /** None if the members have no servers, or those could not be reached. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {
@@ -81,47 +74,14 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
   if (facts.length > 0) yield* preflightQuestions(answers, environment, facts);
 }
 
-/** What keeps a timer from renewing the certificates; undefined without servers, or if they are checked later. */
-export async function renewalObstacles(answers: Answers, checks: SetupChecks): Promise<readonly Finding[] | undefined> {
-  if (choseFilesOnly(answers)) return [{ what: 'you copy the files to the servers' }];
-  if (serversText(answers) === undefined || answers[uncheckedId(answers)] !== undefined) return undefined;
-  const { plan } = planFromAnswers(answers, await serverFacts(answers, checks));
-  return [...(await checks.renewalObstacles(plan)), ...(answers.encryptCa === true ? [encryptedCaObstacle] : [])];
-}
-
-const dayAfter = (now: Date, days: number): string => new Date(now.getTime() + days * dayMs).toISOString().slice(0, 10);
-
-/** When the first certificate of a new cluster expires. That for the JSON gateway has a shorter limit. */
-export function firstExpiry(plan: Plan, now: Date, days = plan.pki.certDays): string {
-  const name = applicationOf(plan);
-  const usesGateway = name !== undefined && applications[name].usesGateway === true;
-  return dayAfter(now, usesGateway ? Math.min(days, profiles['proxy-client'].daysMax) : days);
-}
-
-/** Offers longer-lived certificates if nothing will renew them. */
-export async function* renewalQuestions(
-  answers: Answers,
-  { checks, now }: InterviewEnvironment,
-): AsyncGenerator<Question> {
-  const obstacles = (await renewalObstacles(answers, checks)) ?? [];
-  if (obstacles.length === 0) return;
-  const { certDays } = defaultPki;
-  const { plan } = planFromAnswers(answers, await serverFacts(answers, checks));
-  const [first, last] = [firstExpiry(plan, now, longCertDays), dayAfter(now, longCertDays)];
-  yield {
-    ...createChoiceQuestion('certDays', 'How long should certificates be valid?', [
-      [
-        String(longCertDays),
-        first === last ? `five years, until ${last}` : `five years; the application's until ${first}`,
-        'they can be revoked or renewed at any time',
-      ],
-      [
-        String(certDays),
-        `one year, until ${dayAfter(now, certDays)}`,
-        'you renew them by hand, or enable automatic renewal later',
-      ],
-    ]),
-    assumed: choseFilesOnly(answers),
-    explanation: `Certificates can't be renewed automatically: ${obstacles.map(({ what }) => what).join('; ')}.`,
-  };
-}
+export const validityQuestion = (answers: Answers): Question =>
+  createChoiceQuestion('validity', 'Validity of certificates', [
+    ['long', 'as long as the CA', "members and the application need no renewal; people's last a year"],
+    [
+      'year',
+      'one year, with renewal',
+      choseFilesOnly(answers)
+        ? 'you renew them, and copy them to the servers and the application'
+        : "a timer on this machine needs SSH and sudo without prompts; you copy the application's kit",
+    ],
+  ]);

@@ -8,11 +8,9 @@ import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { commandTask, type MenuTask } from './task.js';
 import { deployTask, recovery, renewal, rotation, startTask } from './tasks.js';
 
-export const installTask = commandTask(
-  'install the cluster',
-  'deploys it, and schedules renewal; asks before it changes a server',
-  ['deploy'],
-);
+export const installTask = commandTask('install the cluster', 'deploys it; asks before it changes a server', [
+  'deploy',
+]);
 export const scheduleTask = commandTask(
   'schedule renewal',
   'installs a timer on this machine, or says what is missing',

@@ -37,7 +37,7 @@ const isDefaultUser = ({ purpose }: Answers, index: number): boolean => index ==
 
 function userName(answers: Answers, index: number): Question {
   const [message, proposal] = isDefaultUser(answers, index)
-    ? ['First user besides root', 'app']
+    ? ["The application's user", 'app']
     : ['Another user', noUserAnswer];
   const question = planQuestion(answers, `user${index}Name`, `${message} (${noUserAnswer} for none)`, proposal);
   return {

@@ -35,7 +35,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...upkeepProblems(health, now),
     ...serviceFindings(plan, health.services, health.lastBackup),
   ];
-  const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir);
+  const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir, now);
   const causes = withClockProblem(all, health, now);
   return dedupeAndSortFindings(withOutdatedDir(withEditHints(causes, health), health));
 }

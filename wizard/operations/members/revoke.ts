@@ -1,11 +1,13 @@
 // Revokes the certificates of members that are removed or replaced.
 
-import { type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { join } from 'node:path';
+import { type Ledger, type LedgerEntry, readCertificate, stateOf } from '#pki';
 import { hostAdminUri } from '../../artifacts/members.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
 import { command } from '../../errors/hints.js';
 import { isFilesOnly, rootUserAndRole } from '../../plan/plan.js';
 import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
+import { portalFiles, portalFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
 
 function validCertificates(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {
@@ -51,4 +53,18 @@ export async function revokeMemberCertificates(
     workspace.say(`revoke them with ${command('cert revoke')} once those hosts are wiped`);
   }
   return { revoked, spared };
+}
+
+/** The portal keeps its CA when it moves, because a new one would lock out every invited user. */
+export async function warnOfLostPortalKey(
+  { plan, dir, report }: Workspace,
+  abandoned: readonly string[],
+): Promise<void> {
+  const member = plan.portal?.member;
+  if (member === undefined || !abandoned.includes(member)) return;
+  const ca = await readCertificate(join(dir, portalFolder(member), portalFiles.authority)).catch(() => undefined);
+  if (ca === undefined) return;
+  report.warn(
+    `the old host of ${member} has the key of the portal's CA, which can sign in as any user. If you can't wipe it, revoke ${ca.serial} as in docs/security.md`,
+  );
 }

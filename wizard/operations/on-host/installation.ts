@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { pathExists, readCertificate, readTextIfPresent } from '#pki';
+import { type Certificate, isSignedBy, pathExists, readCertificate, readCertificates, readTextIfPresent } from '#pki';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { EngineName } from '../../plan/plan.js';
 import { type HostUpkeepSettings, hostUpkeepSchema } from '../../runtime/host-upkeep.js';
@@ -68,3 +68,11 @@ export const certificatePaths = ({ folder, client }: HostInstallation): Readonly
   peer: join(folder, memberFiles.peerCertificate),
   ...(client && { admin: client.certificate }),
 });
+
+/** The first to expire of the CAs above the member's certificate. During a rotation, the host also trusts others. */
+export async function readHostCa({ folder }: HostInstallation): Promise<Certificate | undefined> {
+  const chain = await readCertificates(join(folder, memberFiles.serverCertificate));
+  const trusted = await readCertificates(join(folder, memberFiles.ca));
+  const roots = trusted.filter((ca) => chain.some((each) => isSignedBy(each, ca)));
+  return [...chain.slice(1), ...roots].sort((a, b) => +a.notAfter - +b.notAfter)[0];
+}

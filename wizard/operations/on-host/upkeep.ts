@@ -20,6 +20,7 @@ import {
   replaceFile,
 } from '#pki';
 import { enforceEndDates } from '../../access/end-dates.js';
+import { caAnnouncementTime, dueTime } from '../../certificates/inventory/entry.js';
 import { otherEndpoints } from '../../doctor/members.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors/errors.js';
@@ -34,7 +35,7 @@ import { uploadDirCopy } from '../upkeep/backups.js';
 import { compactOldHistory } from '../upkeep/compact.js';
 import { failOnAlarm } from '../upkeep/defragment.js';
 import { backUpOnHost, goodBackup } from './backup.js';
-import { certificatePaths, type HostInstallation } from './installation.js';
+import { certificatePaths, type HostInstallation, readHostCa } from './installation.js';
 
 const exporterFolder = '/var/lib/prometheus/node-exporter';
 
@@ -123,6 +124,11 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   for (const [name, path] of Object.entries(certificatePaths(installation)))
     certificates.set(name, await readCertificate(path));
   await attempt(checkExpiry(certificates, now()));
+  const ca = await attempt(readHostCa(installation));
+  if (ca !== undefined) {
+    certificates.set('ca', ca);
+    await attempt(announceCaExpiry(job, ca));
+  }
   await attempt(checkFreeSpace(installation.dataFolder));
 
   const tls = await readClientFiles(installation.client ?? {});
@@ -180,4 +186,12 @@ async function checkExpiry(certificates: ReadonlyMap<string, Certificate>, now: 
     .map(([name, { notAfter }]) => `the ${name} certificate expires ${notAfter.toISOString()}`)
     .join('; ');
   throw new WizardError('key-elsewhere', what, { hint: 'on the machine with DIR: quorate upkeep' });
+}
+
+/** Logs it for a year, and fails once the CA is due. */
+async function announceCaExpiry({ now, did }: HostUpkeepJob, ca: Certificate): Promise<void> {
+  const what = `the CA expires ${ca.notAfter.toISOString()}, and the cluster stops then`;
+  const hint = 'on the machine with DIR: quorate cert rotate-ca';
+  if (now() >= dueTime('ca', ca)) throw new WizardError('rotation', what, { hint });
+  if (now() >= caAnnouncementTime(ca)) did(`${what}; ${hint}`);
 }

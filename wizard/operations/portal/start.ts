@@ -4,6 +4,7 @@ import { isPortalRunning } from '../../access/records/synchronize.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
+import { isLongLived } from '../../plan/validity.js';
 import { rolloutLines } from '../../rollout/describe.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withLock } from '../../workspace/lock.js';
@@ -49,7 +50,7 @@ export async function startPortal(session: Session, plan: Plan, portal: PortalSe
   else await withLock(session.dir, session, () => startBackgroundPortal(plan, session));
   session.report.done(`the portal is running at ${portalUrl(portal)}`);
   // Its CA may expire years before the members' certificates.
-  if (portal.member !== undefined && (await findRenewalGap(plan, session)) !== undefined)
+  if (portal.member !== undefined && !isLongLived(plan) && (await findRenewalGap(plan, session)) !== undefined)
     session.report.warn(
       `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, session.dir)}`,
     );

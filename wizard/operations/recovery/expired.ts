@@ -1,11 +1,22 @@
 // Expired certificates without which a cluster can't work or be administered.
 
+import { PkiError } from '#pki';
 import { fetchServedCertificates } from '../../certificates/inventory/served.js';
-import { filterDueForRenewal, readManagedCertificates } from '../../certificates/renew/held.js';
+import {
+  filterDueForRenewal,
+  listCertificates,
+  readCertificates,
+  readManagedCertificates,
+} from '../../certificates/renew/held.js';
 import { renewManagedCertificates } from '../../certificates/renew/renew.js';
+import { WizardError } from '../../errors/errors.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.js';
+import { isLongLived } from '../../plan/validity.js';
+import { withLock } from '../../workspace/lock.js';
+import type { Session } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { validPlan } from '../guard.js';
 
 /** In DIR, or as these members present them. */
 export async function findExpiredCertificates(
@@ -28,4 +39,24 @@ export async function renewDueCertificates(workspace: Workspace): Promise<void> 
   const users = kitUsersOf(plan).flatMap(({ name }) => (names.includes(name) ? [name] : []));
   if (names.length > 0) say(`renewed ${names.join(', ')}`);
   if (users.length > 0) say(`send the new client kits in users/ to: ${users.join(', ')}`);
+}
+
+/** For a long-lived cluster, in which no timer renews it. A failure is a warning: the command may not need the kit. */
+export async function renewRootKit(session: Session): Promise<void> {
+  const { dir, now, report, signal } = session;
+  const plan = await validPlan(dir);
+  if (plan === undefined || !isLongLived(plan)) return;
+  try {
+    await withLock(dir, { command: 'cert renew', signal }, async () => {
+      const listed = (await listCertificates(plan, dir)).filter(({ name }) => name === rootUserAndRole);
+      const held = filterDueForRenewal(await readCertificates(listed, dir, now()));
+      if (held.length === 0) return;
+      await renewManagedCertificates({ ...session, held, days: undefined, newKey: false, progress: () => {} });
+      session.say("renewed root's client kit, which had expired");
+    });
+  } catch (error) {
+    const isExpected = error instanceof PkiError || (error instanceof WizardError && error.code !== 'cancelled');
+    if (!isExpected) throw error;
+    report.warn(`root's client kit has expired, and was not renewed: ${error.message}`);
+  }
 }

@@ -19,6 +19,7 @@ import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply/files.js';
 import type { MembershipOptions } from '../members/add.js';
 import { removeFromCluster } from '../members/remove.js';
+import { warnOfLostPortalKey } from '../members/revoke.js';
 import { type RestoreOptions, type RestoreResult, stageRestore } from '../restore.js';
 import { renewDueCertificates } from './expired.js';
 import { MemberSteps } from './member-steps.js';
@@ -273,6 +274,7 @@ export class RecoveryRunner {
     const workspace = this.#workspace;
     const { dir, runtime, now } = workspace;
     const spared = await revokeMemberKeys(workspace, names, canNotify ? abandoned : []);
+    await warnOfLostPortalKey(workspace, abandoned);
     await recordAbandonedHosts(dir, this.#named(abandoned), spared, now());
     for (const name of names) await forgetAdoptedMember(dir, name);
     const plan = await editPlan(dir, replacementEdit(this.#options.amendment.replacements, joining));

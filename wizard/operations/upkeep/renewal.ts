@@ -31,7 +31,7 @@ import { notRunFinding, observeTimerRun, runTimerNow } from './timer-run.js';
 
 type Place = Pick<Session, 'dir' | 'signal'>;
 
-export const encryptedCaObstacle: Finding = {
+const encryptedCaObstacle: Finding = {
   what: "a timer can't type the passphrase of the CA key",
   hint: 'save the passphrase in a file that only you can read, which the command takes as --ca-passphrase-file FILE',
 };
@@ -60,8 +60,8 @@ async function checkScheduler(plan: Plan, dir: string): Promise<readonly Finding
   ];
 }
 
-/** What would keep a timer on this machine from renewing. Each hint is a step towards `quorate upkeep --install`. DIR need not exist. */
-export const findRenewalObstacles = async (plan: Plan, place: Place): Promise<readonly Finding[]> => [
+/** What would keep a timer on this machine from renewing. Each hint is a step towards `quorate upkeep --install`. */
+const findRenewalObstacles = async (plan: Plan, place: Place): Promise<readonly Finding[]> => [
   ...(await checkUnattendedLogin(plan, place)),
   ...((await isCaEncrypted(place.dir)) ? [encryptedCaObstacle] : []),
   ...(await checkScheduler(plan, place.dir)),
@@ -117,6 +117,11 @@ export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding 
     return lastUpload === undefined || lastUpload.manualOnly ? { what: 'renewal is not scheduled' } : undefined;
   if (await lacksPassphrase(plan, dir))
     return { ...encryptedCaObstacle, what: 'the timer lacks the passphrase of the CA key' };
+  if ((plan.admins?.length ?? 0) > 1 && !(await timerHasIdentity(plan)))
+    return {
+      what: 'the timer stops when another administrator changes the cluster',
+      hint: 'give the command your age key, as --identity FILE',
+    };
   const problem = await findTimerProblem(plan, dir);
   if (problem !== undefined) return problem;
   return lastUpload?.errors.length === 0 ? undefined : (await checkUnattendedLogin(plan, place))[0];

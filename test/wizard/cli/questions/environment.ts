@@ -18,11 +18,9 @@ export const factsOf = (text: string): readonly ServerFacts[] =>
 export const environmentWith = (checks: Partial<SetupChecks> = {}): InterviewEnvironment => ({
   probe: async () => undefined,
   observed: { hasSystemd: false, hasEtcd: false },
-  now: new Date('2030-01-01'),
   checks: {
     survey: async (text) => factsOf(text),
     preflight: async () => undefined,
-    renewalObstacles: async () => [],
     ownCa: () => Promise.reject(new Error('no CA files in this test')),
     canBuildImage: async () => true,
     forgetFailures: () => {},

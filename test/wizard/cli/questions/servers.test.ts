@@ -71,15 +71,14 @@ async function interview(typed: string[], checks: Partial<SetupChecks> = {}): Pr
   return { plan: planFromAnswers(answers, factsOf(serversText(answers) ?? '')).plan, asked };
 }
 
-test('servers behind NAT without unattended renewal take seven questions', async (t) => {
-  const { plan, asked } = await interview(['systemd', 'etcd', 'me@203.0.113.1'], {
-    renewalObstacles: async () => [{ what: 'no' }],
-  });
-  t.deepEqual(asked, ['run', 'engine', 'servers', 'network', 'purpose', 'cluster', 'certDays']);
+test('servers behind NAT take six questions, and need no renewal', async (t) => {
+  const { plan, asked } = await interview(['systemd', 'etcd', 'me@203.0.113.1']);
+  t.deepEqual(asked, ['run', 'engine', 'servers', 'network', 'purpose', 'cluster']);
   t.like(plan, {
     cluster: { ssh: { user: 'me' } },
     members: [{ host: '10.0.0.1', ssh: 'me@203.0.113.1', addresses: ['203.0.113.1'], listen: undefined }],
-    pki: { certDays: 1825 },
+    pki: { certDays: 365, longLived: true },
+    access: { users: [{ name: 'app', longLived: true }] },
   });
 });
 
@@ -87,7 +86,6 @@ test('a member with a public address listens on its private one', async (t) => {
   const { plan } = await interview(['systemd', '', '203.0.113.1', 'public']);
   t.like(plan, {
     members: [{ host: '203.0.113.1', listen: '10.0.0.1', addresses: ['10.0.0.1'] }],
-    pki: { certDays: 365 },
   });
 });
 

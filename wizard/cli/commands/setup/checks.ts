@@ -4,7 +4,6 @@ import { engineFor } from '../../../engine/engines.js';
 import { readLocalEtcd } from '../../../engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../../../engine/etcd-versions.js';
 import { WizardError } from '../../../errors/errors.js';
-import { findRenewalObstacles } from '../../../operations/upkeep/renewal.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Plan } from '../../../plan/plan.js';
 import { publicAddress } from '../../../plan/server-addresses.js';
@@ -90,8 +89,6 @@ export function createSetupChecks(context: Context): SetupChecks {
       once(['preflight', plan.cluster, plan.members, release], () =>
         preflight(context, plan, release).catch(asFailure),
       ),
-    renewalObstacles: (plan) =>
-      once(['renewal', plan.cluster, plan.members], () => findRenewalObstacles(plan, context)),
     ownCa: (files, plan) =>
       once(['ca', files, plan.cluster, plan.members, plan.access], () =>
         checkOwnCa(context, files, plan).catch(asFailure),

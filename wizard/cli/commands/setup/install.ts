@@ -1,4 +1,4 @@
-// The wizard's last steps: starts the cluster, schedules renewal, and says how to go on.
+// The wizard's last steps: starts the cluster, schedules renewal if it needs any, and says how to go on.
 
 import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
@@ -8,7 +8,8 @@ import { command } from '../../../errors/hints.js';
 import { firstExpiryDay, scheduleRenewal } from '../../../operations/upkeep/renewal.js';
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../../../operations/upkeep/timer.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
-import { type Plan, serviceName } from '../../../plan/plan.js';
+import { hasHostUpkeep, type Plan, serviceName } from '../../../plan/plan.js';
+import { isLongLived } from '../../../plan/validity.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { withRootClient } from '../../../store/client.js';
 import { confirm } from '../../questions/ask.js';
@@ -69,7 +70,8 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
   // An adopted cluster keeps auth disabled.
   const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
   terminal.done(`${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
-  await setUpRenewal(context, plan);
+  if (!isLongLived(plan)) await setUpRenewal(context, plan);
+  else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
   await printConnectionSettings(context, plan);
   if (plan.admins === undefined) {
     const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(

@@ -1,5 +1,6 @@
 // Asks the wizard's questions, shows the summary, and lets the user change any answer.
 
+import { dayMs } from '#pki';
 import type { SuppliedCa } from '../../../certificates/ca.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -11,7 +12,7 @@ import { probePort } from '../../../runtime/ports.js';
 import { escapeInvisible, quoteValue } from '../../../text/shown.js';
 import { passphraseVariable } from '../../given-secrets.js';
 import type { Fact } from '../../layout.js';
-import { chosenPasswords, planFromAnswers, releaseFromAnswers } from '../../questions/answers.js';
+import { chosenPasswords, planFromAnswers, releaseFromAnswers, uncheckedId } from '../../questions/answers.js';
 import { prompter } from '../../questions/ask.js';
 import { chosenCa } from '../../questions/ca-questions.js';
 import { imageObstacle } from '../../questions/check-questions.js';
@@ -21,7 +22,7 @@ import { gatherMachineFacts } from '../../questions/observation.js';
 import { otherSetups } from '../../questions/other-setups.js';
 import { findingText } from '../../questions/plain.js';
 import { type Answer, backAnswer, type Prompter, type Question } from '../../questions/question.js';
-import { firstExpiry, renewalObstacles, serverFacts } from '../../questions/server-questions.js';
+import { serverFacts } from '../../questions/server-questions.js';
 import { summarizePlan } from '../../questions/summary.js';
 import { createChoiceQuestion } from '../../questions/task.js';
 import { nextUserId } from '../../questions/user-questions.js';
@@ -120,14 +121,13 @@ function reviewQuestion({ plan, starts }: Setup): Question {
 const caFacts = ({ ca }: Setup): readonly Fact[] =>
   ca === undefined ? [] : [['CA', `${escapeInvisible(ca.certificates[0].commonName)}, imported with its key`]];
 
-function renewalFacts(plan: Plan, obstacles: readonly Finding[] | undefined, now: Date): readonly Fact[] {
-  if (obstacles === undefined) return [];
-  return [
-    [
-      'Renewal',
-      obstacles.length === 0 ? 'automatic, by a timer on this machine' : `by hand, before ${firstExpiry(plan, now)}`,
-    ],
-  ];
+function validityFacts({ plan, ca }: Setup, now: Date): readonly Fact[] {
+  const { longLived, caDays } = plan.pki;
+  if (longLived === undefined) return [];
+  if (!longLived) return [['Validity', 'one year; certificates have to be renewed']];
+  const ends = [+now + caDays * dayMs, ...(ca?.certificates.map(({ notAfter }) => +notAfter) ?? [])];
+  const day = new Date(Math.min(...ends)).toISOString().slice(0, 10);
+  return [['Validity', `until ${day} for members and the application; people: a year`]];
 }
 
 /**
@@ -149,7 +149,6 @@ export async function interviewForSetup(
       probe: probePort,
       observed: await gatherMachineFacts(),
       checks,
-      now: now(),
       knowsName: given.name !== undefined || !asks,
     },
     { ...answersFromOptions(given), ...(hasPassphrase && { encryptCa: true }) },
@@ -169,13 +168,13 @@ export async function interviewForSetup(
       continue;
     }
     const { plan, warnings } = planFromAnswers(answers, await serverFacts(answers, checks));
-    const obstacles = await renewalObstacles(answers, checks);
+    const wereServersChecked = answers[uncheckedId(answers)] === undefined;
     const setup: Setup = {
       plan,
       passwords: chosenPasswords(answers),
       release: releaseFromAnswers(answers),
       encryptsCa: answers.encryptCa === true,
-      starts: runsLocally(plan) || (canDeployOverSsh(plan) && obstacles !== undefined),
+      starts: runsLocally(plan) || (canDeployOverSsh(plan) && wereServersChecked),
       ca: await chosenCa(answers, checks),
     };
     for (const option of ['etcd', 'node'] as const)
@@ -184,12 +183,7 @@ export async function interviewForSetup(
     const imageWarning = answers.engine === 'included' ? await imageObstacle(answers, checks) : undefined;
     if (imageWarning !== undefined) terminal.warn(imageWarning);
     if (given.dryRun === true) return setup;
-    terminal.facts([
-      ...summarizePlan(plan),
-      ...renewalFacts(plan, obstacles, now()),
-      ...caFacts(setup),
-      ['Folder', dir],
-    ]);
+    terminal.facts([...summarizePlan(plan), ...validityFacts(setup, now()), ...caFacts(setup), ['Folder', dir]]);
     for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
     const decision = asks ? await review(interview, state, setup) : setup;
     if (decision !== undefined) return decision;

@@ -5,6 +5,7 @@ import { observeHealth } from '../../../operations/health/observe.js';
 import { findProblems } from '../../../operations/health/problems.js';
 import { hasSystemd } from '../../../operations/upkeep/timer.js';
 import type { Plan } from '../../../plan/plan.js';
+import { isLongLived } from '../../../plan/validity.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import { prompter } from '../../questions/ask.js';
 import { backAnswer } from '../../questions/question.js';
@@ -41,7 +42,7 @@ async function runEntry(message: string, entries: readonly Entry[], mayGoBack: b
 
 function taskEntry(context: Context, plan: Plan, task: MenuTask): Entry {
   const perform = async (words: readonly string[]): Promise<void> => {
-    if (task === scheduleTask && hasSystemd()) return setUpRenewal(context, plan);
+    if (task === scheduleTask && hasSystemd() && !isLongLived(plan)) return setUpRenewal(context, plan);
     await context.run(words);
     if (task === installTask) await concludeInstallation(context, plan);
   };

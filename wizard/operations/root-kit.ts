@@ -1,0 +1,23 @@
+// Commands sign in with root's client kit, which is short-lived like those of other people.
+
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import { readText } from '#pki';
+import { rootUserAndRole } from '../plan/plan.js';
+import { kitFiles } from '../workspace/layout.js';
+import type { Session } from '../workspace/session.js';
+
+async function hasExpiredRootKit({ dir, now }: Session): Promise<boolean> {
+  try {
+    const { validTo } = new X509Certificate(await readText(join(dir, kitFiles(rootUserAndRole).certificate)));
+    return Date.parse(validTo) <= now().getTime();
+  } catch {
+    // A command that needs the kit reports what is wrong with it.
+    return false;
+  }
+}
+
+/** Call it before work that signs in as root. It is cheap while the kit is valid. */
+export async function ensureRootKit(session: Session): Promise<void> {
+  if (await hasExpiredRootKit(session)) await (await import('./recovery/expired.js')).renewRootKit(session);
+}

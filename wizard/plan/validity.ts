@@ -1,0 +1,28 @@
+// How long the certificates of a plan are valid. docs/security.md explains the trade-off.
+
+import { type LeafRequest, leafDaysMax, type ProfileChoice } from '#pki';
+import { apiServerUser } from './applications.js';
+import { hasHostUpkeep, type Plan, type User } from './plan.js';
+
+export type PlannedValidity = Pick<LeafRequest, 'days' | 'endsWithCa'>;
+
+export const untilCaExpires: PlannedValidity = { days: leafDaysMax, endsWithCa: true };
+
+/** Whether the cluster runs without renewal until its CA expires. */
+export const isLongLived = ({ pki }: Plan): boolean => pki.longLived === true;
+
+/** @param days unless the plan is long-lived */
+export const machineValidity = (plan: Plan, days = plan.pki.certDays): PlannedValidity =>
+  isLongLived(plan) ? untilCaExpires : { days };
+
+export function userValidity(plan: Plan, { name, longLived }: User): PlannedValidity {
+  if (longLived === undefined && name === apiServerUser) return machineValidity(plan);
+  return longLived === true ? untilCaExpires : { days: plan.pki.certDays };
+}
+
+/** Gateway clients and Prometheus are machines, whose certificates come from `cert issue`. */
+export const isLongLivedProfile = (plan: Plan, profile: ProfileChoice): boolean =>
+  isLongLived(plan) && (profile === 'proxy-client' || profile === 'metrics-client');
+
+/** Whether the cluster needs no upkeep on the machine with DIR. */
+export const runsUnattended = (plan: Plan): boolean => isLongLived(plan) && hasHostUpkeep(plan);
