@@ -95,8 +95,8 @@ terminal.test(
     );
     answer(pane, 'm1 [::1]:43279,43280');
 
-    await change('First user');
-    await pane.shows(/\? First user/);
+    await change('The application');
+    await pane.shows(/\? The application's user/);
     answer(pane, '../x');
     await pane.shows(/> "\.\.\/x" /);
     answer(pane, 'm1');
