@@ -1,9 +1,14 @@
 // The suites, which `npm test -- --suite=NAME` chooses: CONTRIBUTING.md.
 import { availableParallelism } from 'node:os';
 import { savedDurations, testName } from './scripts/durations.mjs';
+import { node } from './scripts/tools.mjs';
 
-const { TESTS = 'main' } = process.env;
-const tests = (pattern) => `dist/test/${pattern}.test.js`;
+// `npm test` builds, and chooses a suite. With `npx ava [FILE…]`, that is left to this file.
+if (process.env.TESTS === undefined) node(['scripts/build.mjs', '--incremental']);
+const namesFiles = process.argv.slice(2).some((arg) => /\btest[\\/]/.test(arg));
+const { TESTS = namesFiles ? 'any' : 'main' } = process.env;
+
+const tests = (pattern) => `test/${pattern}.test.ts`;
 const except = (patterns) => patterns.map((pattern) => `!${pattern}`);
 
 const all = tests('**/*');
@@ -38,7 +43,7 @@ const suites = {
   // The four above, in one queue.
   ci: [all, ...except([long])],
   coverage: [all, ...except([cli, ...interop, long])],
-  long: [long, '!dist/test/servers/**'],
+  long: [long, '!test/servers/**'],
   servers: [tests('servers/**/*')],
   // The tests that compare with files which they can also write.
   update: [
@@ -61,6 +66,7 @@ const secondsOf = (file) => durations[testName(file)] ?? 0;
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
   files: suites[TESTS],
+  typescript: { rewritePaths: { 'test/': 'dist/test/' }, compile: false },
   require: [['./dist/test/worker.js', { interop: [...interopPrefixes, 'lifecycle/regressions', 'lifecycle/search'] }]],
   // Commands for a StatefulSet must not query the developer's own cluster.
   environmentVariables: { KUBECONFIG: '/dev/null' },

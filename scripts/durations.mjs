@@ -6,8 +6,8 @@ const savedFile = 'test/durations.json';
 /** Shorter files run last, in any order. */
 const minSavedSeconds = 10;
 
-/** `/src/dist/test/pki/csr.test.js` -> `pki/csr` @param {string} path @returns {string} */
-export const testName = (path) => path.replaceAll('\\', '/').replace(/^.*\bdist\/test\/|\.test\.js$/g, '');
+/** `/src/test/pki/csr.test.ts` -> `pki/csr` @param {string} path @returns {string} */
+export const testName = (path) => path.replaceAll('\\', '/').replace(/^(.*\/)?test\/|\.test\.[jt]s$/g, '');
 
 /** @returns {Record<string, number>} seconds by name */
 export const savedDurations = () => JSON.parse(readFileSync(savedFile, 'utf8'));

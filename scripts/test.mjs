@@ -7,8 +7,8 @@ import { recordedDurations, recordedFile, saveDurations } from './durations.mjs'
 import { runFileByFile } from './file-by-file.mjs';
 import { binOf, exitCodeOf, node } from './tools.mjs';
 
-/** AVA runs the compiled file: `test/a.test.ts` -> `dist/test/a.test.js`, which is accepted too. */
-function compiledPath(file) {
+/** Also accepts the compiled file, `dist/test/a.test.js`. */
+function sourcePath(file) {
   const source = relative('.', resolve(file))
     .replace(/^dist\//, '')
     .replace(/\.js$/, '.ts');
@@ -16,12 +16,12 @@ function compiledPath(file) {
     process.stderr.write(`error: there is no test file ${source}\n`);
     process.exit(2);
   }
-  return `dist/${source.replace(/\.ts$/, '.js')}`;
+  return source;
 }
 
 const isTestFile = (arg) => !arg.startsWith('-') && /\.test\.[jt]s$/.test(arg);
 const args = process.argv.slice(2);
-const files = args.filter(isTestFile).map(compiledPath);
+const files = args.filter(isTestFile).map(sourcePath);
 const options = args.filter((arg) => !isTestFile(arg) && !/^--(suite=.*|resume|save-durations)$/.test(arg));
 const named = args.findLast((arg) => arg.startsWith('--suite='))?.split('=')[1] ?? 'main';
 const suite = files.length > 0 || named === 'release' ? 'any' : named;
@@ -40,7 +40,7 @@ const releaseFiles = () =>
   readdirSync('test', { recursive: true })
     .filter((path) => /(^servers\/.*|\.long)\.test\.ts$/.test(path))
     .sort()
-    .map((path) => compiledPath(`test/${path}`));
+    .map((path) => `test/${path}`);
 
 /** The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys differently. */
 function refuseLibreSsl() {

@@ -39,7 +39,7 @@ function takeEqualCpuShare(parent: string): void {
 export default function setUpWorker({ interop }: { readonly interop: readonly string[] }): void {
   const { file } = test.meta;
   const node = process.env.QUORATE_INTEROP_NODE;
-  if (node && interop.some((prefix) => file.includes(`/dist/test/${prefix}`))) startProgramsWith(node);
+  if (node && interop.some((prefix) => file.includes(`/test/${prefix}`))) startProgramsWith(node);
   const group = process.env.QUORATE_TEST_CGROUP;
   if (group) takeEqualCpuShare(group);
   failOnLeftovers(file);

@@ -9,7 +9,7 @@ import { Writers } from './writers.js';
 
 // Real processes under load, with what can happen to machines in an order that a seed decides:
 //
-//   HAZARD_ROUNDS=20 TESTS=long npx ava dist/test/interop/hazards.long.test.js --timeout=60m
+//   HAZARD_ROUNDS=20 npx ava test/interop/hazards.long.test.ts --timeout=60m
 
 const rounds = Number(process.env.HAZARD_ROUNDS ?? 1);
 const first = Number(process.env.HAZARD_SEED ?? 1);

@@ -37,6 +37,13 @@ test('npm test runs files on the current source, and resumes with those that hav
   t.regex(restored.printed, /\[1\/1\] wizard\/cli\/wrap\n.*1 passed now, 1 earlier, 0 failed/s);
   t.is(await compiledAt(), before, 'an unchanged file keeps its output');
 
+  await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
+  const options = { cwd: clone, env: { ...process.env, TESTS: undefined } };
+  const direct = await promisify(execFile)('npx', ['ava', 'test/wizard/cli/wrap.test.ts'], options).catch(
+    (error) => error,
+  );
+  t.regex(direct.stdout, /\d+ tests failed/);
+
   const missing = await npmTest('test/wizard/cli/warp.test.ts');
   t.is(missing.code, 2);
   t.regex(missing.printed, /there is no test file test\/wizard\/cli\/warp\.test\.ts/);
