@@ -4,7 +4,16 @@ export { corednsSettings, patroniSettings, traefikSettings } from './application
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
 export { type HostProgram, type InstallSteps, installGuide } from './install-guide.js';
-export { dailyRenewalCommands, type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand } from './kit.js';
+export {
+  dailyRenewalCommands,
+  etcdctlSources,
+  type Kit,
+  kitEnvironment,
+  kitPowerShell,
+  kitReadme,
+  kitTestCommand,
+  reloadExample,
+} from './kit.js';
 export {
   type ExternalEtcd,
   isNamespaceName,

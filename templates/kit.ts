@@ -24,6 +24,9 @@ export interface Kit {
 
 const oneLine = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
 
+const titleComment = ({ user, cluster }: Kit): string =>
+  `# ${oneLine(user)} on the cluster ${oneLine(cluster)}, for etcdctl`;
+
 /** A value without a slash is a file name in the kit's folder. */
 const isPath = (path: string): boolean => path.includes('/');
 const pathWord = (path: string): string => (isPath(path) ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`);
@@ -38,19 +41,23 @@ export function kitEnvironment(kit: Kit): string {
     ETCDCTL_KEY: pathWord(kit.keyFile),
   };
   const lines = Object.entries(variables).map(([name, word]) => `export ${name}=${word}`);
-  return [`# ${oneLine(kit.user)} on the cluster ${oneLine(kit.cluster)}, for etcdctl`, ...lines, ''].join('\n');
+  return [titleComment(kit), ...lines, ''].join('\n');
 }
 
-/** The variables of PowerShell for the folder where the kit is unpacked. */
-const powerShellLines = ({ endpoints, caFile, certificateFile, keyFile }: Kit): readonly string[] => [
+/** The variables of PowerShell. @param folder an expression for the kit's folder */
+const powerShellLines = ({ endpoints, caFile, certificateFile, keyFile }: Kit, folder = '$PWD'): readonly string[] => [
   `$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoints.join(','))}`,
   ...Object.entries({ CACERT: caFile, CERT: certificateFile, KEY: keyFile }).map(
-    ([name, path]) => `$env:ETCDCTL_${name} = Join-Path $PWD ${quotePowerShell(fileName(path))}`,
+    ([name, path]) => `$env:ETCDCTL_${name} = Join-Path ${folder} ${quotePowerShell(fileName(path))}`,
   ),
 ];
 
 /** NAME.ps1: the same settings for PowerShell. */
-export const kitPowerShell = (kit: Kit): string => `${powerShellLines(kit).join('\r\n')}\r\n`;
+export function kitPowerShell(kit: Kit): string {
+  // With Invoke-Expression, which no execution policy restricts, there is no script file.
+  const folder = '$(if ($PSScriptRoot) { $PSScriptRoot } else { $PWD })';
+  return [titleComment(kit), ...powerShellLines(kit, folder), ''].join('\r\n');
+}
 
 /** An indented code block, because the commands could contain a closing code fence. */
 const commands = (...lines: readonly string[]): string =>
@@ -130,6 +137,19 @@ export const dailyRenewalCommands = {
   powershell: 'powershell -ExecutionPolicy Bypass -File renew-kit.ps1 -Daily',
 } as const;
 
+/** Where users get etcdctl. */
+export const etcdctlSources = {
+  debian: 'sudo apt install etcd-client',
+  macos: 'brew install etcd',
+  releases: 'https://github.com/etcd-io/etcd/releases',
+} as const;
+
+/** Sets the command that runs after each renewal, in the kit's folder. */
+export const reloadExample = "sh renew.sh --reload 'systemctl restart SERVICE'";
+
+const etcdctlText = `To install etcdctl, run ${markdownCode(etcdctlSources.debian)} on Debian and Ubuntu, or ${markdownCode(etcdctlSources.macos)} on macOS.
+For other systems, download it from <${etcdctlSources.releases}>.`;
+
 const renewalText = ({ renews }: Kit): string =>
   renews === true
     ? `
@@ -140,8 +160,13 @@ ${commands(dailyRenewalCommands.sh)}
 On Windows:
 
 ${commands(dailyRenewalCommands.powershell)}
+
+Most client libraries read the certificate only at startup, and can't reconnect once it has expired.
+If a service uses this kit, have each renewal restart or reload it (${markdownCode('-Reload')} on Windows):
+
+${commands(reloadExample)}
 `
-    : '';
+    : '\nMost client libraries read the certificate only at startup: restart your service after replacing it.\n';
 
 /** README.md of the client kit. */
 export function kitReadme(kit: Kit): string {
@@ -155,6 +180,8 @@ ${settings(kit)}
 Then test it:
 
 ${exampleCommands(kit)}
+
+${etcdctlText}
 ${renewalText(kit)}
 ${permissionText(kit)}
 

@@ -1,11 +1,13 @@
 #!/bin/sh
 # Creates a private key on this machine, and gets a certificate for it. Needs curl, openssl and tar.
-# The portal puts the variables url, pin and credential (code or token) in front of this. Secrets are in files, not in arguments.
+# The portal puts the variables url, pin, credential (code or token), cluster and suffix in front of this.
+# Secrets are in files, not in arguments.
 set -eu
 umask 077
 # Kept until it is done: after an interruption the same key continues.
 work=./quorate-join
 mkdir -p "$work"
+typed=
 if [ "${credential:?}" = token ]; then
   secret=${QUORATE_TOKEN:?has to contain the OIDC token of this job}
 elif [ -n "${QUORATE_CODE:-}" ]; then
@@ -13,6 +15,7 @@ elif [ -n "${QUORATE_CODE:-}" ]; then
 elif (: </dev/tty) 2>/dev/null; then
   printf 'The code that you were given with the link: ' >/dev/tty
   read -r secret </dev/tty
+  typed=yes
 else
   echo 'there is no terminal to ask for the code: put it into the variable QUORATE_CODE' >&2
   exit 2
@@ -37,14 +40,28 @@ if [ "$status" != 200 ]; then
   exit 1
 fi
 name=$(tar -tf "$work/response" | sed -n '1s,/.*,,p')
-if [ -e "$name" ]; then
+# Scripts expect ./NAME. A person gets a folder for each cluster, in which a new kit replaces the old one.
+folder=$name
+if [ -n "$typed" ]; then
+  folder=${cluster:?}-$name-${suffix:?}
+elif [ -e "$name" ]; then
   echo "$PWD/$name exists already: move it away, and run this again" >&2
   exit 1
 fi
-tar -xf "$work/response"
-mv "$work/key" "$name/$name.key"
+mkdir -p "$work/kit" "$folder"
+tar -xf "$work/response" -C "$work/kit"
+kit=$work/kit/$name
+cp "$work/key" "$kit/$name.key"
+quoted=\'$(printf %s "$PWD/$folder" | sed "s/'/'\\\\''/g")\'
+if [ -n "$typed" ]; then
+  # With absolute paths, every shell can source the settings from any folder.
+  replacement=$(printf %s "$quoted" | sed 's/[\\&|]/\\&/g')
+  sed "s|=\"[\$]PWD\"/|=$replacement/|" "$kit/$name.env" >"$work/settings"
+  mv "$work/settings" "$kit/$name.env"
+fi
+mv -f "$kit"/* "$folder"
 rm -r "$work"
-echo "your key and certificate are in $PWD/$name; next:"
-echo "  cd $name && . ./$name.env"
-[ ! -e "$name/renew.sh" ] || echo "  sh renew.sh --daily    # renews the certificate automatically; without this it expires within days"
-echo "$name/README.md has more"
+echo "your key and certificate are in $PWD/$folder; to use $cluster as $name:"
+echo "  cd $folder && . ./$name.env"
+[ ! -e "$folder/renew.sh" ] || echo "  sh renew.sh --daily    # renews the certificate automatically; without this it expires within days"
+echo "$folder/README.md says how to test it, where to get etcdctl, and what a service needs"

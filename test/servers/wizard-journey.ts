@@ -74,8 +74,9 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await colleague.start(`quorate join '${link}'`);
   await colleague.reply(/Enter the code[^✔]*/, code.slice(1));
   await colleague.reply(/warning: [^?]*\? Enter the code[^✔]*/, code);
-  await colleague.ends();
-  t.regex(await colleague.run('cd ann && . ./ann.env && etcdctl put /app/ann 1'), /^OK$/m);
+  await colleague.reply(/automatically\?\s+\(Y\/n\)/, 'n');
+  t.regex(await colleague.ends(), /connected to \S+ as ann/);
+  t.regex(await colleague.run('. ./*-ann-*/ann.env && etcdctl put /app/ann 1'), /^OK$/m);
 
   await h1.run('systemctl stop quorate-portal');
   const status = await shell.run('quorate status');

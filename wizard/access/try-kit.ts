@@ -35,6 +35,21 @@ export async function testKit(client: EtcdClient, name: string, signal: AbortSig
   return [connection, identity, await tryAllowed(client, rights, signal), await testDeniedRead(client, rights, signal)];
 }
 
+/** Only signs in, so that the store logs no denied request. @returns why that failed */
+export async function findSignInProblem(
+  client: EtcdClient,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    await client.auth.userGet(name, { signal, ...timeout });
+    return undefined;
+  } catch (error) {
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
+    return noIdentity(error, name).said;
+  }
+}
+
 function noIdentity({ code, message, hint }: ClusterError, name: string): KitCheck {
   const more = hint === undefined ? '' : `; ${hint}`;
   switch (code) {

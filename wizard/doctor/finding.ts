@@ -182,6 +182,7 @@ const ownReasons = {
   'certificate-unneeded': 'anyone who finds its key, such as on an old disk, can use it until it is revoked',
   'renewal-unscheduled': 'members and clients reject expired certificates, so the cluster stops on that day',
   'portal-down': 'invitations do not work, kits from the portal expire, and leavers are not detected',
+  'requests-waiting': 'a request expires unless an administrator approves or rejects it',
   'user-unverified': 'a user who has left keeps their roles until the portal suspends them',
   'name-shared': 'removing or restricting one of them does not affect the other',
   'upkeep-late': 'certificates expire, and the latest backup gets old',

@@ -15,10 +15,12 @@ import {
 import { checkNameIsFree } from '../access/records/names.js';
 import { predatesRemoval, timeAfterRemoval, timeAfterRemovals } from '../access/records/revocations.js';
 import { storeCallOptions } from '../access/records/sealed.js';
+import type { UserAccess } from '../access/resulting.js';
 import { type AccessSite, readAccessFacts, syncAccess } from '../access/sync.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { rootUserAndRole } from '../plan/plan.js';
+import { formatEndDate, parseExpiry } from '../plan/until.js';
 
 const timeoutMs = 30_000;
 
@@ -36,8 +38,8 @@ const siteOf = ({ store, now, revocations, record }: DecisionContext): AccessSit
   record: (events) => record(events, timeAfterRemovals(events, revocations, now)),
 });
 
-/** A request is recorded in the history only once it is decided, so that anonymous clients can't flood it. */
-const requestEvent = (
+/** A newcomer's request is recorded in the history only once it is decided, so that anonymous clients can't flood it. */
+export const requestEvent = (
   { id, name, at }: InvitationWithId,
   { role, reason, until }: AccessRequestTerms,
 ): NewAccessEvent => ({
@@ -69,13 +71,20 @@ async function checkExistingUser(desk: DecisionContext, invitation: InvitationWi
   if (obstacle !== undefined) throw refused(obstacle);
 }
 
+/** For a requested end date that is later than all of the user's present ones. */
+export function outlastWarning({ name, proposedUntil }: UserAccess, until: string | undefined): string | undefined {
+  if (until === undefined || proposedUntil === undefined || parseExpiry(until) <= parseExpiry(proposedUntil))
+    return undefined;
+  return `this extends the access of ${name} beyond ${formatEndDate(proposedUntil)}`;
+}
+
 export interface ApprovalTerms {
   /** The roles that may be requested now. */
   readonly offered: readonly string[];
   /** Instead of the requested one. */
   readonly role?: string | undefined;
-  /** The end of the grant; by default the requested one. */
-  readonly until?: string | undefined;
+  /** The end of the grant; undefined for a permanent one. */
+  readonly until: string | undefined;
 }
 
 /**
@@ -96,7 +105,7 @@ export async function approveInvitation(
     await desk.record([{ ...event, kind: 'approved' }], now);
     return;
   }
-  const { role = request.role, until = request.until } = terms;
+  const { role = request.role, until } = terms;
   if (terms.role === undefined && !terms.offered.includes(role))
     throw refused(`the role ${role} can't be requested any more`);
   if (until !== undefined && Date.parse(until) <= now.getTime())

@@ -10,6 +10,7 @@ import { expiryRule, parseExpiry } from '../plan/until.js';
 import { didYouMean } from '../text/nearest.js';
 import { quoteValue } from '../text/shown.js';
 import type { Invitee } from './invite.js';
+import { mayBeFutureDate } from './spreadsheet-dates.js';
 
 const maxBytes = 1024 * 1024;
 const maxInvitees = 1_000;
@@ -28,6 +29,8 @@ const headings = {
     'enddate',
     'ends',
     'end',
+    'contractend',
+    'contractenddate',
     'lastday',
     'expires',
     'expireson',
@@ -70,13 +73,21 @@ function parseRows(text: string, delimiter: string, firstLine: number): readonly
 
 type Columns = Record<keyof typeof headings, number>;
 
-/** The position of each column, if the row has headings. A remark in parentheses is ignored: `Until (UTC)`. */
-function columnsOf({ record }: Row): Columns | undefined {
+const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
+  rows.filter(({ record }) => userNameRule(record[column] ?? '') === undefined).length > rows.length / 2;
+
+/**
+ * The position of each column, if the row has headings. A remark in parentheses is ignored: `Until (UTC)`.
+ * @param below with these rows, a column of full names gives way to one of addresses, but a column with a typo does not
+ */
+function columnsOf({ record }: Row, below: readonly Row[] = []): Columns | undefined {
   const cells = record.map((cell) => cell.toLowerCase().replace(/\(.*\)|[\s_:*-]/g, ''));
-  const find = (names: readonly string[]): number =>
-    names.map((name) => cells.indexOf(name)).find((at) => at >= 0) ?? -1;
-  const name = find(headings.name);
-  return name === -1 ? undefined : { name, roles: find(headings.roles), until: find(headings.until) };
+  const find = (names: readonly string[]): number[] => names.map((name) => cells.indexOf(name)).filter((at) => at >= 0);
+  const [preferred, ...others] = find(headings.name);
+  if (preferred === undefined) return undefined;
+  const mayBeFullNames = cells[preferred] === 'name' && !hasMostlyUserNames(below, preferred);
+  const other = mayBeFullNames ? others.find((column) => hasMostlyUserNames(below, column)) : undefined;
+  return { name: other ?? preferred, roles: find(headings.roles)[0] ?? -1, until: find(headings.until)[0] ?? -1 };
 }
 
 /** A user who is called `name` or `mail` must not turn the rows above into a title. @returns -1 without headings */
@@ -92,9 +103,15 @@ function findHeadings(rows: readonly Row[]): number {
 interface Table {
   readonly columns: Columns;
   readonly rows: readonly Row[];
+  readonly heading: Row | undefined;
+  /** The positions of the other columns that have values. */
+  readonly unread: readonly number[];
   /** Descriptions of what is not read. */
   readonly ignored: readonly string[];
 }
+
+const describeColumn = (heading: Row | undefined, column: number): string =>
+  `column ${heading?.record[column] ? quoteValue(heading.record[column]) : column + 1}`;
 
 /** The separator depends on the spreadsheet's language. Excel may name it in a first line. @throws CsvError */
 function readTable(text: string): Table {
@@ -109,14 +126,43 @@ function readTable(text: string): Table {
   const all = parsed.find((rows) => findHeadings(rows) !== -1) ?? parsed[0] ?? [];
   const at = findHeadings(all);
   const [heading, rows] = [all[at], all.slice(at + 1)];
-  const columns = (heading && columnsOf(heading)) ?? { name: 0, roles: 1, until: 2 };
+  const columns = (heading && columnsOf(heading, rows)) ?? { name: 0, roles: 1, until: 2 };
   const filled = new Set(rows.flatMap(({ record }) => record.flatMap((cell, column) => (cell === '' ? [] : column))));
   const unread = [...filled].filter((column) => !Object.values(columns).includes(column)).sort((a, b) => a - b);
   const ignored = [
     ...all.slice(0, Math.max(at, 0)).map(({ info }) => `line ${info.lines}`),
-    ...unread.map((column) => `column ${heading?.record[column] ? quoteValue(heading.record[column]) : column + 1}`),
+    ...unread.map((column) => describeColumn(heading, column)),
   ];
-  return { columns, rows, ignored };
+  return { columns, rows, heading, unread, ignored };
+}
+
+/** Names a column with valid user names, if the one that was read has others. */
+function renameHint({ columns, rows, heading, unread }: Table): string | undefined {
+  // Headings that were not recognised are the first row.
+  const [first, ...others] = rows;
+  const isHeading = heading === undefined && others.length > 0 && !first?.record.join().includes('@');
+  const [labels, values] = isHeading ? [first, others] : [heading, rows];
+  const cellsOf = (column: number): string[] => values.map(({ record }) => record[column] ?? '');
+  const hasUserNames = (column: number): boolean => cellsOf(column).every((cell) => userNameRule(cell) === undefined);
+  const hasAddresses = (column: number): boolean => cellsOf(column).some((cell) => cell.includes('@'));
+  if (hasUserNames(columns.name) && !isHeading) return undefined;
+  const found =
+    [...(first?.record.keys() ?? [])].find((column) => hasAddresses(column) && hasMostlyUserNames(values, column)) ??
+    unread.find((column) => hasUserNames(column) && new Set(cellsOf(column)).size === values.length);
+  if (found === undefined || (found === columns.name && !isHeading)) return undefined;
+  return `if ${describeColumn(labels, found)} has the user names, give it the heading "user"; the others are "role" and "until"`;
+}
+
+/** A column that is not read, but has a future date for a user who would get permanent access. */
+function findIgnoredDates(
+  { rows, heading, unread }: Table,
+  invitees: readonly Invitee[],
+  now: Date,
+): number | undefined {
+  const permanent = rows.filter((_, at) => invitees[at]?.until === undefined);
+  return unread.find((column) =>
+    permanent.some(({ record }) => mayBeFutureDate(record[column] ?? '', heading?.record[column] ?? '', now)),
+  );
 }
 
 export interface ReadInviteesOptions {
@@ -179,7 +225,16 @@ export async function readInvitees(
     return invitee;
   });
   if (mistakes.length > 0)
-    throw refused(`has mistakes, so no one was invited:\n${mistakes.slice(0, maxMistakesShown).join('\n')}`);
+    throw refused(
+      `has mistakes, so no one was invited:\n${mistakes.slice(0, maxMistakesShown).join('\n')}`,
+      renameHint(table),
+    );
+  const dates = findIgnoredDates(table, invitees, now);
+  if (dates !== undefined)
+    throw refused(
+      `has future dates in ${describeColumn(table.heading, dates)}, but the access would be permanent, so no one was invited`,
+      'if the access ends on these dates, put them in a column with the heading "until"; otherwise delete them',
+    );
   if (ignored.length > 0) warn(`ignored in ${path}: ${ignored.join(', ')}; ${formatHint}`);
   return invitees;
 }

@@ -8,7 +8,7 @@ import { recordKeyId, storeCallOptions } from '../access/records/sealed.js';
 import { type EffectivePermissions, readRolePermissions } from '../access/rights.js';
 import type { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { formatTimestamp } from '../text/shown.js';
+import { formatEndDate } from '../plan/until.js';
 import type { PortalContext } from './context.js';
 
 type Origin = Pick<IssuedCertificate, 'name' | 'at' | 'enrolledAt' | 'account' | 'deviceName'> & {
@@ -67,7 +67,7 @@ export async function readUserPermissions(
     return {
       roles,
       ends: grants.flatMap(({ role, until }) =>
-        until !== undefined && roles.includes(role) ? `the role ${role} ends at ${formatTimestamp(until)} UTC` : [],
+        until !== undefined && roles.includes(role) ? `the role ${role} lasts until ${formatEndDate(until)}` : [],
       ),
       isRoot: roles.includes(rootUserAndRole),
       rights: await readRolePermissions(client, roles, AbortSignal.timeout(storeCallOptions.timeoutMs)),

@@ -13,6 +13,7 @@ import type { PortalFiles } from './files.js';
 import { issueUserCertificate, readUserPermissions } from './issuing.js';
 import { describeAccess } from './kit.js';
 import { certificateRejectedError } from './refused.js';
+import { describeLastRequest } from './request-state.js';
 import { type KitUpdate, renewalRequestText, signResponse, verifyTextSignature } from './signed-renewal.js';
 
 /** The maximum number of certificates issued for one key in a day. */
@@ -114,10 +115,11 @@ export class RenewalService {
       name,
       last.account === undefined ? certificateRejectedError : signedOutError,
     );
+    const request = await describeLastRequest(context, name);
     if (permissions.roles.length === 0)
       throw new WizardError('answer-refused', 'you have no role any more, so your certificate is not renewed', {
         reason: `${name} has no role`,
-        hint: 'ask the administrator for a role',
+        hint: `ask the administrator for a role${request === undefined ? '' : `; ${request}`}`,
       });
     const recent = await this.#recentOf(last);
     const issued = recent ?? (await issueUserCertificate(context, last, key));
@@ -134,7 +136,9 @@ export class RenewalService {
       ca: files.trust,
       endpoints,
       portal: portalLink(files.contact, '/'),
-      access: describeAccess(permissions).join('\n'),
+      access: describeAccess(permissions)
+        .concat(request ?? [])
+        .join('\n'),
     };
   }
 

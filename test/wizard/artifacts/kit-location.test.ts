@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
 import { addKitLookup, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
+import { packedKitFolderName } from '../../../wizard/operations/users/kit-name.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
@@ -70,3 +71,10 @@ for (const shell of ['bash', 'zsh', 'dash', 'fish'])
     rmSync(original, { recursive: true });
     uses(copy, copy, '. ./app.env');
   });
+
+test('a packed kit gets a folder for its cluster, and its settings cannot choose a path', (t) => {
+  const folder = packedKitFolderName('ann', settings);
+  t.regex(folder, /^demo-ann-\w{4}$/);
+  t.not(packedKitFolderName('ann', settings.replace('2379', '2479')), folder);
+  t.is(packedKitFolderName('ann', settings.replace('demo', '../demo')), 'ann');
+});

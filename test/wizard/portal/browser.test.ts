@@ -1,12 +1,17 @@
 import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { BrowserContext, Page } from 'playwright-core';
+import { quoteShell } from '#templates';
+import { kitFolderName } from '../../../wizard/operations/users/kit-name.js';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
 import { shared } from '../../shared.js';
 import { shell } from '../../shell.js';
-import { done, runPageLines, writes } from './kits.js';
+import { main } from '../cli/commands/quorate.js';
+import { answer, openPane } from '../cli/commands/tmux.js';
+import { done, fileOf, pageKitFolder, runPageLines, saveDownload, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 /** Opens the link, and types the code, by keyboard alone. */
@@ -22,14 +27,12 @@ async function enter(window: BrowserContext, { link, code }: Invitation, opened?
   return page;
 }
 
-/** Makes the key, and unpacks what is downloaded into the home folder, with the first of the lines that the page shows. */
-async function download(t: ExecutionContext, page: Page, { home }: TestPortal, name: string): Promise<string> {
+/** Creates the key, and saves the download. @returns the lines that the page shows */
+async function download(page: Page, portal: TestPortal): Promise<string> {
   const downloaded = page.waitForEvent('download');
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  const file = await downloaded;
-  t.is(file.suggestedFilename(), `${name}.zip`);
-  await file.saveAs(join(home, 'Downloads', `${name}.zip`));
+  await saveDownload(portal, await downloaded);
   await page.getByRole('heading', { name: 'You have access' }).waitFor();
   return (await page.locator('[data-lines=sh]').textContent()) ?? '';
 }
@@ -42,14 +45,15 @@ for (const engine of ['included', 'etcd'] as const) {
       const invitation = await portal.invite('ann');
       const page = await enter(await browserWindow(t), invitation);
       t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
-      const lines = await download(t, page, portal, 'ann');
+      const lines = await download(page, portal);
+      const folder = pageKitFolder(portal, lines);
       await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
       const { stdout, stderr } = await runPageLines(portal, lines);
-      t.regex(stdout, /^\/app\/first\n+renewed ann\.crt/m, stderr);
-      t.true(await writes({ name: 'ann', folder: join(portal.home, 'ann') }));
-      const elsewhere = await shell(`bash -c '. ${portal.home}/ann/ann.env && test -f "$ETCDCTL_CERT"'`);
+      t.regex(stdout, /^\/app\/first\n+connected to demo as ann\nrenewed ann\.crt/m, stderr);
+      t.true(await writes({ name: 'ann', folder }));
+      const elsewhere = await shell(`bash -c '. ${folder}/ann.env && test -f "$ETCDCTL_CERT"'`);
       t.false(elsewhere.failed, elsewhere.stderr);
-      await done(t, portal.cluster, 'user', 'kit', join(portal.home, 'ann'));
+      await done(t, portal.cluster, 'user', 'kit', folder);
       // Nothing is wider than a phone.
       t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
     },
@@ -57,6 +61,87 @@ for (const engine of ['included', 'etcd'] as const) {
 }
 
 const sharedPortal = shared(runningPortal);
+
+/** Two clusters with the same name, each with a key of its own. */
+const twoPortals = shared(async (t) => {
+  const portals = { first: await sharedPortal(t), second: await runningPortal(t) };
+  for (const [key, { cluster }] of Object.entries(portals)) await done(t, cluster, 'kv', 'put', `/app/${key}`, '1');
+  return portals;
+});
+
+/** Installs a kit by the printed lines. @returns their output */
+type Install = (t: ExecutionContext, portal: TestPortal, invitation: Invitation) => Promise<string>;
+
+const ways: Readonly<Record<string, Install>> = {
+  async browser(t, portal, invitation) {
+    const lines = await download(await enter(await browserWindow(t), invitation), portal);
+    const { stdout } = await runPageLines(portal, lines);
+    t.deepEqual(readdirSync(join(portal.home, 'Downloads')), []);
+    return stdout;
+  },
+  async join(t, { home }, { link, code, name }) {
+    const pane = openPane(t, `cd ${quoteShell(home)} && '${process.execPath}' '${main}' join '${link}'`);
+    await pane.shows(/Enter the code/);
+    answer(pane, code);
+    t.regex(await pane.shows(/Renew it automatically\?/), new RegExp(`connected to demo as ${name}`));
+    answer(pane, 'n');
+    const [, lines = ''] = /next:\s+(.*\n.*)/.exec(await pane.shows(/ended with 0/)) ?? [];
+    return (await shell(lines)).stdout;
+  },
+  async curl(_t, { home }, { terminal, code }) {
+    const environment = { HOME: home, LINE: terminal };
+    const { stdout } = await shell(`cd && echo ${code} | script -qec "$LINE" /dev/null`, environment);
+    const [line] = /cd \S+ && \. \S+/.exec(stdout) ?? [];
+    return (await shell(`cd && ${line} && etcdctl get --prefix /app/`, environment)).stdout;
+  },
+};
+
+for (const [way, install] of Object.entries(ways))
+  judge('chromium', 'unzip', 'etcdctl', 'tmux', 'curl', 'openssl', 'script').serial(
+    `${way}: one person joins two clusters and replaces one kit, and each kit reaches its own cluster`,
+    async (t) => {
+      t.timeout(240_000);
+      const portals = await twoPortals(t);
+      const name = `kim-${way}`;
+      const home = join(portals.first.home, `${way}'s R&D`);
+      mkdirSync(home);
+      const folders = () => readdirSync(home).flatMap((each) => (each === 'Downloads' ? [] : join(home, each)));
+      const joinOne = async (key: keyof typeof portals): Promise<string[]> => {
+        const output = await install(t, { ...portals[key], home }, await portals[key].invite(name));
+        t.regex(output, new RegExp(`^/app/${key}$`, 'm'));
+        return folders().map((folder) => fileOf({ name, folder }, `${name}.key`));
+      };
+      const [firstKey] = await joinOne('first');
+      const both = await joinOne('second');
+      const replaced = await joinOne('first');
+      t.deepEqual(
+        both.filter((key) => !replaced.includes(key)),
+        [firstKey],
+      );
+      t.is(replaced.length, 2);
+      for (const [key, { url }] of Object.entries(portals)) {
+        const SETTINGS = join(home, kitFolderName('demo', name, url), `${name}.env`);
+        const read = await shell(`bash -c '. "$SETTINGS" && etcdctl get --prefix /app/'`, { SETTINGS });
+        t.is(read.stdout, `/app/${key}\n1\n`, read.stderr);
+      }
+    },
+  );
+
+judge('chromium', 'pwsh', 'etcdctl').serial(
+  'the lines for PowerShell install a kit that works from any folder',
+  async (t) => {
+    t.timeout(240_000);
+    const { second: portal } = await twoPortals(t);
+    const page = await enter(await browserWindow(t), await portal.invite('win'));
+    const folder = pageKitFolder(portal, await download(page, portal));
+    // The last line needs the Task Scheduler.
+    const lines = (await page.textContent('[data-lines=powershell]'))?.replace(/\n.* -Daily$/, '');
+    const LINES = `${lines}\ncd /; . ${folder}/win.ps1; etcdctl get /app/second\n${lines}`;
+    const { stdout, stderr } = await shell('pwsh -NoProfile -Command "$LINES"', { HOME: portal.home, LINES });
+    t.is(stdout, '/app/second\n\nconnected to demo as win\n/app/second\n1\n', stderr);
+    t.regex(stderr, /Expand-Archive/, 'without the download, the lines stop before the test');
+  },
+);
 
 judge('chromium', 'etcdctl').test('the page reports a wrong code, and rejects a used invitation', async (t) => {
   const portal = await sharedPortal(t);
@@ -66,14 +151,14 @@ judge('chromium', 'etcdctl').test('the page reports a wrong code, and rejects a 
   await page.goto(invitation.link);
   await page.keyboard.type('WRNG-CODE');
   await page.keyboard.press('Enter');
-  const alert = page.getByRole('alert');
+  const alert = page.locator('#enter').getByRole('alert');
   await alert.getByText('is not valid, or was used').waitFor();
   const early = await window.newPage();
   await early.clock.setFixedTime(Date.now() - 3_600_000);
   await enter(window, invitation, early);
   await early.getByRole('alert').getByText('60 minutes behind').waitFor();
   const first = await enter(window, invitation);
-  await download(t, first, portal, 'ann');
+  await download(first, portal);
   const second = await window.newPage();
   await second.goto(invitation.link);
   await second.fill('#code', invitation.code);

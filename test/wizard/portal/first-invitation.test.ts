@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { judge } from '../../judges.js';
 import { freePorts } from '../../ports.js';
 import { main } from '../cli/commands/quorate.js';
-import { choose, openPane } from '../cli/commands/tmux.js';
+import { answer, choose, openPane } from '../cli/commands/tmux.js';
 import { appliedCluster, eventually } from '../run/cluster.js';
 import { done } from './kits.js';
 
@@ -41,7 +41,9 @@ judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
     t.regex(refused.stderr, /the portal did not start: port \d+ is in use\nhint: .*portal\.port/);
 
     const pane = openPane(t, `'${process.execPath}' '${main}' invite ann --dir '${cluster.dir}'`);
-    await choose(pane, 'Role of ann', 'writer');
+    await choose(pane, 'Role of ann', 'a new role');
+    await pane.shows(/Key prefix/);
+    answer(pane, '/app/');
     await pane.shows(/Start it on this machine\?/);
     pane.press('Enter');
     const [, link = '', CODE] =

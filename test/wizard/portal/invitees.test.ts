@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { toCsv } from '../../../wizard/access/history/csv.js';
+import { WizardError } from '../../../wizard/errors/errors.js';
 import { readInvitees } from '../../../wizard/portal/invitees-csv.js';
 import { temporaryFolder } from '../apply/folder.js';
 
@@ -30,7 +31,7 @@ const files = {
   'a title row': 'Staff list Q1;;\n;;\nName;Role;Until\njürgen;a,b;2030-01-31\nann\n',
   'a title with another separator': 'Staff, first quarter\nName;Role;Until\njürgen;a,b;2030-01-31\nann\n',
   ...Object.fromEntries(
-    ['Valid until', 'Expiry', 'Last day', 'Until (UTC)'].map((name) => [
+    ['Valid until', 'Expiry', 'Last day', 'Contract end', 'Until (UTC)'].map((name) => [
       `the heading ${name}`,
       plain.replace('until', name),
     ]),
@@ -51,8 +52,45 @@ test('what is ignored is named', async (t) => {
   const warnings: string[] = [];
   await read(t, plain, warnings);
   t.deepEqual(warnings, []);
-  await read(t, 'Staff list\nName,Role,Leaves on,Empty\nann,a,2030-01-31,,x\n', warnings);
-  t.regex(warnings.join(), /: line 1, column "Leaves on", column 5;/);
+  await read(t, 'Staff list\nName,Role,Joined on,Empty\nann,a,2029-01-31,,x\n', warnings);
+  t.regex(warnings.join(), /: line 1, column "Joined on", column 5;/);
+});
+
+test('addresses are used instead of full names, but not instead of user names with a typo', async (t) => {
+  t.like(await read(t, 'Name;E-Mail\nAnn Müller;ann@example.org\nCher;cher@example.org\n'), [
+    { name: 'ann@example.org' },
+    { name: 'cher@example.org' },
+  ]);
+  for (const content of ['Name,Mail\nan n,a@x.org\nbob,b@x.org\ncy,c@x.org\n', 'Login,Mail\nan n,a@x.org\n'])
+    await t.throwsAsync(read(t, content), { message: /line 2: "an n" is not a valid user name/ });
+});
+
+test('a column with user names under an unknown heading is named', async (t) => {
+  const tables = {
+    'Work email': 'Name,Team,Work email\nAnn Lee,shop,ann@example.org\n',
+    Adresse: 'Mitarbeiter;Adresse;Rolle\nAnn Lee;ann@example.org;a\n',
+    'Primary email': 'First name,Last name,Primary email\nAnn,Lee,ann@example.org\n',
+    Contact: 'Contact,Full name\nann@example.org,Ann Lee\n',
+    uid: 'Name,Team,uid\nAnn Lee,shop,ann\nBo Li,shop,bo\n',
+  };
+  for (const [column, content] of Object.entries(tables)) {
+    const error = await t.throwsAsync(read(t, content), { instanceOf: WizardError });
+    t.regex(error.hint ?? '', new RegExp(`column "${column}" has the user names`));
+  }
+});
+
+test('future dates are never ignored while the access would be permanent', async (t) => {
+  const table = (cell: string, until = ''): string => `name;until;Leaves on\nbob;;\nann;${until};${cell}\n`;
+  const future =
+    '2030-01-01|2030-03-31T18:00Z|2030/3/31|20300331|31.03.2030|31. 3. 30|3/31/2030 0:00|31-03-2030|03/2030|2030-03|31-Mar-30|Mar-30|March 31st, 2030|Sunday, 31 March 2030|31. März 2030|31 de enero de 2030|2030年3月31日|until 2030-03-31|47573';
+  for (const cell of future.split('|')) {
+    await t.throwsAsync(read(t, table(cell)), { message: /future dates in column "Leaves on"/ }, cell);
+    await t.notThrowsAsync(read(t, table(cell, '2030-02-01')), cell);
+  }
+  for (const cell of '2029-12-31|31.03.20|3/4/85|1 May 2020|Room 2045|Marketing 42|10.1.2.40|555-12-3456|40000'.split(
+    '|',
+  ))
+    await t.notThrowsAsync(read(t, table(cell)), cell);
 });
 
 test('a user who is named like a heading does not hide the rows above', async (t) => {

@@ -20,6 +20,7 @@ for (const engine of ['included', 'etcd'] as const) {
       const joined = await joining(portal, await portal.invite('ann'));
       t.is(joined.code, 0, joined.stderr);
       t.regex(joined.stderr, /read and write keys that begin with \/app\//);
+      t.regex(joined.stderr, /^connected to demo as ann$/m);
       const folder = join(home, 'ann');
       t.is(statSync(join(folder, 'ann.key')).mode & 0o777, 0o600);
       t.is((await inKit(folder, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
@@ -75,8 +76,9 @@ judge('etcdctl', 'curl', 'openssl', 'script').test('a user can join with only op
     LINE: terminal,
   });
   t.regex(stdout, /your key and certificate are in /);
-  const folder = join(portal.home, 'ann');
-  t.deepEqual(readdirSync(portal.home), ['ann']);
+  const created = readdirSync(portal.home).join();
+  t.regex(created, /^demo-ann-\w{4}$/);
+  const folder = join(portal.home, created);
   t.is((await inKit(folder, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
   t.is(statSync(join(folder, 'ann.key')).mode & 0o777, 0o600);
   execFileSync('openssl', [

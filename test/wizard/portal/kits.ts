@@ -1,7 +1,8 @@
 import assert from 'node:assert';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import type { Download } from 'playwright-core';
 import { inKit, type ShellResult, shell } from '../../shell.js';
 import { runHere } from '../cli/commands/quorate.js';
 import type { TestCluster } from '../run/cluster.js';
@@ -106,13 +107,23 @@ export async function signedIn(t: ExecutionContext, portal: TestPortal, name: st
 
 export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(join(folder, file), 'utf8');
 
+/** The folder that the lines of the last page install the kit in. */
+export const pageKitFolder = ({ home }: TestPortal, lines: string): string =>
+  join(home, /cd ~\/(\S+)/.exec(lines)?.[1] ?? '');
+
+/** Like a browser, never overwrites an earlier download. */
+export async function saveDownload({ home }: TestPortal, download: Download): Promise<void> {
+  const path = join(home, 'Downloads', download.suggestedFilename());
+  await download.saveAs(existsSync(path) ? path.replace(/\.zip$/, ' (1).zip') : path);
+}
+
 /** Runs the lines that the last page shows, but renews only once: test/servers/scheduled-jobs.long.test.ts installs the timer. */
 export function runPageLines(
   { home }: TestPortal,
   lines: string,
   environment: NodeJS.ProcessEnv = {},
 ): Promise<ShellResult> {
-  assert.match(lines, /\nsh renew\.sh --daily$/);
+  assert.match(lines, /\nsh \S+\/renew\.sh --daily$/);
   return shell(lines.replace(/ --daily$/, ''), { HOME: home, ...environment });
 }
 

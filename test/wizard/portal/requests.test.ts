@@ -1,7 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
@@ -10,7 +9,18 @@ import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { rootClient } from '../run/cluster.js';
 import { portalHere } from './here.js';
-import { done, fails, isRejected, jsonOf, renews, runPageLines, snapshotOf, writes } from './kits.js';
+import {
+  done,
+  fails,
+  isRejected,
+  jsonOf,
+  pageKitFolder,
+  renews,
+  runPageLines,
+  saveDownload,
+  snapshotOf,
+  writes,
+} from './kits.js';
 import { behindNginx } from './nginx.js';
 
 const requests = { roles: ['writer'], contact: '#platform <b>' };
@@ -46,7 +56,7 @@ for (const [engine, slash] of [
     async (t) => {
       t.timeout(240_000);
       const here = await portalHere(t, {}, { engine });
-      const { cluster, home } = here;
+      const { cluster } = here;
       const { url } = await behindNginx(t, here.url + slash);
       await here.configure({ requests, url });
       const restore = await snapshotOf(t, cluster);
@@ -74,15 +84,17 @@ for (const [engine, slash] of [
       await admin.getByLabel('Last day of access').fill('2099-01-31');
       await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
       await admin.getByRole('status').getByText('ann: granted role writer until 2099-01-31').waitFor();
-      await (await downloaded).saveAs(join(home, 'Downloads/ann.zip'));
+      await saveDownload(here, await downloaded);
       await page.reload();
       await page.getByRole('heading', { name: 'You have access' }).waitFor();
       await checkLayout(t, page);
       t.is(await page.evaluate('localStorage.length'), 0);
       await done(t, cluster, 'kv', 'put', '/app/first', 'value');
-      const { stdout, stderr } = await runPageLines(here, (await page.textContent('[data-lines=sh]')) ?? '');
-      t.regex(stdout, /^\/app\/first\n+renewed ann\.crt/m, stderr);
-      t.true(await writes({ name: 'ann', folder: join(home, 'ann') }));
+      const lines = (await page.textContent('[data-lines=sh]')) ?? '';
+      const ann = { name: 'ann', folder: pageKitFolder(here, lines) };
+      const { stdout, stderr } = await runPageLines(here, lines);
+      t.regex(stdout, /^\/app\/first\n+connected to demo as ann\nrenewed ann\.crt/m, stderr);
+      t.true(await writes(ann));
 
       await admin.getByRole('link', { name: 'History' }).click();
       await admin.getByRole('searchbox').fill('ann granted');
@@ -94,7 +106,6 @@ for (const [engine, slash] of [
       await admin.getByRole('alert').getByText('this link was used').waitFor();
       t.is((await admin.goto(`${url}people`))?.status(), 403);
 
-      const ann = { name: 'ann', folder: join(home, 'ann') };
       await done(t, cluster, 'access', 'apply', '--prune');
       await restore();
       t.true(await writes(ann));

@@ -1,10 +1,11 @@
+import { describeLastRequest } from '../../../wizard/portal/request-state.js';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
 import { inKit, shell } from '../../shell.js';
 import { runHere } from '../cli/commands/quorate.js';
 import { eventually } from '../run/cluster.js';
 import { portalHere } from './here.js';
-import { done, fails, joined, jsonOf, type Kit, renews, signedIn, snapshotOf } from './kits.js';
+import { done, fails, joined, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf } from './kits.js';
 import { runningProvider } from './provider.js';
 import { signInAtPortal } from './sign-in/pages.js';
 
@@ -42,10 +43,15 @@ judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
     await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
     await admin.getByText('ann is a user, and has signed in for the request').waitFor();
     await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
-    await admin.getByRole('cell', { name: /root requested, until / }).waitFor();
+    await admin.getByRole('cell', { name: /root approved, until / }).waitFor();
     t.true(await isRoot(ann));
-    t.regex((await shell(`sh ${ann.folder}/renew.sh`)).stderr, /the role root ends at .* 00:00 UTC/);
+    t.regex((await shell(`sh ${ann.folder}/renew.sh`)).stderr, new RegExp(`the role root lasts until ${today}\n`));
     t.true(await isRoot(ann), 'the check with the provider keeps a requested role');
+
+    await signInAtPortal(page, here, 'ann');
+    await page.getByText('Your request for the role root was approved by').waitFor();
+    for (const words of [['invite'], ['user', 'add']])
+      t.regex(await fails(t, cluster, ...words, 'Ann', '--role', 'writer'), /Ann looks like that of the user ann/);
 
     const connection = await portal.connection();
     // The cluster's clock is not ahead, so the portal keeps the connection that it has.
@@ -97,7 +103,7 @@ judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role w
   t.true(await renews(ann));
   t.regex(
     await done(t, cluster, 'invite', 'ann', '--role', 'writer'),
-    /ann is a user already, and these devices have the same roles/,
+    /ann is a user already, and these devices have the same roles.*\nhint: .*choose another name/,
   );
 
   const bob = await joined(t, here, 'bob', 'root');
@@ -109,3 +115,71 @@ judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role w
   t.regex(await fails(t, cluster, 'user', 'approve', bob.name), /no request or key/);
   t.regex((await request(bob, 'writer')).stderr, /was revoked/);
 });
+
+judge('chromium', 'etcdctl', 'curl', 'openssl').serial(
+  "approvers see a contractor's last day, and the contractor sees each decision",
+  async (t) => {
+    t.timeout(240_000);
+    const here = await portalHere(t, { requests });
+    const { cluster, clock, portal } = here;
+    const invited = await cluster.run(['invite', 'con', '--read', '/app/', '--until', '2099-03-31']);
+    const held = 'con-reader: read prefix /app/; until 2099-03-31';
+    t.true(invited.stderr.includes(held), invited.stderr);
+    const [, code = ''] = /^code: (.*)/m.exec(invited.stderr) ?? [];
+    const folder = await joinWith(t, here, invited.stdout.trim(), code);
+    t.regex((await inKit(folder, 'con', 'etcdctl get /app/x && echo read && etcdctl put /app/x 1')).stdout, /^read\n$/);
+    const request = async (role: string, ...more: string[]) =>
+      t.is((await runHere(['user', 'request', folder, '--role', role, '--reason', 'work', ...more])).code, 0);
+    const renewal = async (): Promise<string> => (await shell(`sh ${folder}/renew.sh`)).stderr;
+    const metrics = async (): Promise<string> => {
+      clock.aheadMs += 5_000;
+      return (await shell(`curl -sk ${here.url}/metrics`)).stdout;
+    };
+
+    await request('root');
+    t.regex(await renewal(), /your request for the role root is waiting/);
+    t.regex(
+      await done(t, cluster, 'status'),
+      /1 request waiting for approval; that of con .*\nhint: quorate access requests/,
+    );
+    t.regex(await metrics(), /^quorate_portal_waiting_requests 1$/m);
+    t.regex(await done(t, cluster, 'access', 'requests'), /access of con was granted until 2099-03-31/);
+    const admin = await (await browserWindow(t)).newPage();
+    await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
+    await admin.getByRole('article').getByText(held).waitFor();
+    await admin.getByLabel('Reason for a rejection').fill('writer is enough');
+    await admin.keyboard.press('Enter');
+    await admin.getByRole('status').waitFor();
+    t.regex(await renewal(), /role root was rejected by .*: writer is enough/);
+    t.notRegex(await done(t, cluster, 'status'), /waiting for approval/);
+    t.regex(await metrics(), /^quorate_portal_waiting_requests 0$/m);
+
+    for (const end of ['until 2099-03-31', 'no end date']) {
+      await request('writer');
+      await admin.reload();
+      await admin.getByText('It allows: readwrite prefix /app/').waitFor();
+      if (end === 'no end date') await admin.getByLabel('Last day of access').clear();
+      await admin.getByRole('button', { name: 'Approve the request of con' }).click();
+      await admin.getByRole('status').getByText(`writer: readwrite prefix /app/; ${end}`).waitFor();
+      t.regex(await renewal(), /role writer was approved/);
+      await done(t, cluster, 'user', 'revoke', 'con', 'writer');
+    }
+    for (const [options, warning] of [
+      [[], /2099-03-31, but this role has no end date/],
+      [['--until', '2099-12-31'], /extends the access of con beyond 2099-03-31/],
+    ] as const) {
+      await request('writer', ...options);
+      t.regex(await done(t, cluster, 'user', 'approve', 'con'), warning);
+      await done(t, cluster, 'user', 'revoke', 'con', 'writer');
+    }
+
+    await request('root');
+    const connection = await portal.connection();
+    portal.connection = async () => connection;
+    clock.aheadMs = 8 * 86_400_000;
+    t.regex((await describeLastRequest(portal, 'con')) ?? '', /root has expired without a decision/);
+    clock.aheadMs = 0;
+    await done(t, cluster, 'down');
+    t.regex(await metrics(), /^# TYPE.*\nprocess_start_time_seconds \d+\n$/);
+  },
+);

@@ -2,10 +2,13 @@
 
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { kitFolderName } from '../../../wizard/operations/users/kit-name.js';
 import { releasedMain } from '../../interop/released.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
+import { main } from '../cli/commands/quorate.js';
 import { etcdctlAs } from '../restore/clusters.js';
 import { eventually } from '../run/cluster.js';
 import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, writes } from './kits.js';
@@ -103,3 +106,35 @@ for (const engine of ['included', 'etcd'] as const)
       await eventually('tia renews', async () => (await renews(tia)) || undefined);
     },
   );
+
+judge('etcdctl', 'curl', 'openssl', 'script').serial(
+  'kits and portals of 0.3.0 and of this build work together',
+  async (t) => {
+    t.timeout(600_000);
+    const released = await releasedMain('0.3.0');
+    const portal = await runningPortal(t, { program: released, prepare: () => ({ requests: { roles: ['root'] } }) });
+    const { home, cluster, url } = portal;
+    const run = (bin: string, args: readonly string[], CODE = '') =>
+      promisify(execFile)(process.execPath, [bin, ...args], { cwd: home, env: { ...process.env, CODE } });
+    const kits: Kit[] = [];
+    for (const portalBin of [released, main]) {
+      await portal.restart(portalBin);
+      for (const bin of [released, main]) {
+        const { name, link, code } = await portal.invite(`user${kits.length}`);
+        await run(bin, ['join', link, '--code-env', 'CODE'], code);
+        kits.push({ name, folder: join(home, name) });
+      }
+    }
+    const { terminal, code } = await portal.invite('curl');
+    await shell(`cd ${home} && echo ${code} | script -qec "$LINE" /dev/null`, { LINE: terminal });
+    kits.push({ name: 'curl', folder: join(home, kitFolderName('demo', 'curl', url)) });
+    for (const kit of kits) {
+      for (const bin of [released, main])
+        for (const verb of ['renew', 'kit']) await run(bin, ['user', verb, kit.folder]);
+      t.true((await renews(kit)) && (await writes(kit)), kit.name);
+    }
+    await run(released, ['user', 'request', 'user0', '--role', 'root', '--reason', 'work']);
+    await run(released, ['user', 'reject', 'user0', '--reason', 'too much', '--dir', cluster.dir]);
+    t.regex((await shell(`sh ${home}/user0/renew.sh`)).stderr, /was rejected by .*: too much/);
+  },
+);

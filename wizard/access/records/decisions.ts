@@ -1,7 +1,7 @@
 // The state of invitations and access requests after the administrators' decisions.
 
 import type { AccessHistory, NewAccessEvent } from '../history/events.js';
-import { type InvitationWithId, invitationDigest, maxCodeTries } from './invitations.js';
+import { type InvitationWithId, invitationDigest, maxCodeTries, type PortalRecords } from './invitations.js';
 import type { Revocations } from './revocations.js';
 import type { EncryptedStore } from './sealed.js';
 
@@ -38,3 +38,11 @@ export const isPending = ({ state, ends, tries }: InvitationWithId, now: Date): 
 
 export const isAwaitingApproval = (invitation: InvitationWithId, now: Date): boolean =>
   invitation.state === 'waiting' && isPending(invitation, now);
+
+/** The access requests and keys that an administrator has to decide on, the newest first. @throws ClusterError */
+export const readWaitingRequests = async (
+  records: PortalRecords,
+  history: AccessHistory,
+  now: Date,
+): Promise<readonly InvitationWithId[]> =>
+  applyDecisions(await records.invitations(), history).filter((each) => isAwaitingApproval(each, now));

@@ -38,9 +38,10 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     id: 'invite-user',
     label: 'invite a user',
     description: 'with a link; the key is generated on their machine',
-    questions: adding.questions,
+    // The command asks for the role, and can create one.
+    questions: adding.questions.slice(0, 1),
     confirmation: 'here',
-    command: ({ name, role }) => ['invite', String(name), '--role', String(role)],
+    command: ({ name }) => ['invite', String(name)],
   };
   const approval: MenuTask = {
     id: 'approve-user',
@@ -73,7 +74,7 @@ const accessQuestion = createChoiceQuestion('access', 'Access', [
   ['write', 'write', 'without seeing the values'],
 ]);
 
-const prefixQuestion = createTextQuestion('prefix', 'Key prefix', '/shop/', (prefix) =>
+export const prefixQuestion = createTextQuestion('prefix', 'Key prefix', '/shop/', (prefix) =>
   prefix.includes('*')
     ? { what: 'etcd has no wildcards', hint: 'a prefix covers all keys that begin with it' }
     : undefined,

@@ -10,6 +10,7 @@ import type { ServiceStatus } from '../service-findings.js';
 import type { OpenWatches } from '../users/open-watches.js';
 import type { FileDrift } from './files.js';
 import type { StatusReport } from './report.js';
+import type { WaitingRequest } from './requests.js';
 
 /** `full` adds the slower checks of `quorate doctor`: every certificate and port, hashes, metrics and this machine. */
 export type HealthDepth = 'quick' | 'full';
@@ -31,6 +32,8 @@ export interface ClusterHealth {
   /** Whether enabling auth could lock out a Kubernetes API server. */
   readonly servesKubernetesWithoutAuth: boolean;
   readonly unfinishedRecovery: string | undefined;
+  /** Undefined if they could not be read. */
+  readonly waitingRequests?: readonly WaitingRequest[] | undefined;
 }
 
 /** The observed state of a cluster and its DIR. `findProblems` evaluates it. */

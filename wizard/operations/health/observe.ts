@@ -31,6 +31,7 @@ import { collectClusterStatus } from './collect.js';
 import { observeFiles } from './files.js';
 import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
 import { isServing, type StatusReport } from './report.js';
+import { observeWaitingRequests } from './requests.js';
 
 /** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
 export async function observeHealth(given: Workspace, depth: HealthDepth): Promise<Health> {
@@ -123,6 +124,8 @@ async function observeMembers(
     openWatches: known && (await findOpenWatches(reachable, workspace, known.facts.log)),
     servesKubernetesWithoutAuth: known?.authIsOn === false && (await hasKubernetesData(workspace)),
     unfinishedRecovery: await findUnfinishedRecovery(plan, workspace),
+    waitingRequests:
+      known && ifReadable(await observeWaitingRequests(reachable, dir, workspace.now()).catch(asUnreadable)),
   };
 }
 

@@ -18,6 +18,7 @@ import { editProblems, withEditHints } from './edits.js';
 import { fileProblems } from './files.js';
 import { type Health, ifReadable } from './health.js';
 import { hostProblems, memberProblems } from './members.js';
+import { requestFindings } from './requests.js';
 import { upkeepProblems } from './upkeep.js';
 
 /** Errors first, then warnings, then notes. */
@@ -31,6 +32,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
     ...hostProblems(health),
     ...accessProblems(health),
+    ...requestFindings(ifReadable(health.cluster)?.waitingRequests ?? []),
     ...rotationFindings(rotation.stage, rotation.replacesKeys),
     ...upkeepProblems(health, now),
     ...serviceFindings(plan, health.services, health.lastBackup),

@@ -1,6 +1,7 @@
 // Command lines and scripts for machines with curl and openssl, but without quorate.
 
 import { quoteShell, quoteShellIfNeeded, templateFile } from '#templates';
+import { kitFolderSuffix } from '../users/kit-name.js';
 import { type PortalAddress, portalLink } from './contact.js';
 
 const curlPin = ({ pin }: Pick<PortalAddress, 'pin'>): string =>
@@ -11,8 +12,17 @@ export const curlOptions = (target: Pick<PortalAddress, 'pin'>): string =>
   target.pin === undefined ? '-sS' : `-sSk --pinnedpubkey ${quoteShell(curlPin(target))}`;
 
 /** Does the same as `quorate join`. @param path where it sends the code or token, and the public key */
-export function joinScript(target: PortalAddress, path: string, credential: 'code' | 'token'): string {
-  const variables = `url=${quoteShell(target.url + path)} pin=${quoteShell(curlPin(target))} credential=${credential}`;
+export function joinScript(target: PortalAddress, cluster: string, path: string, credential: 'code' | 'token'): string {
+  const values = {
+    url: target.url + path,
+    pin: curlPin(target),
+    credential,
+    cluster,
+    suffix: kitFolderSuffix(target.url),
+  };
+  const variables = Object.entries(values)
+    .map(([name, value]) => `${name}=${quoteShell(value)}`)
+    .join(' ');
   return templateFile('kit/join.sh').replace('\n', () => `\n${variables}\n`);
 }
 

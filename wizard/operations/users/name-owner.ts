@@ -8,6 +8,7 @@ import { recordedRoster } from '../../access/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { confusableSkeleton } from '../../plan/look-alikes.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 
 type Owner = 'sign-in' | 'request';
@@ -44,6 +45,23 @@ export function nameOwnedError(name: string, owner: Owner): WizardError {
   });
 }
 
+/** Extends the plan's rule against confusable names to users outside it. @throws WizardError `answer-refused` */
+export function refuseLookAlikes(plan: Plan, names: readonly string[], owners: ReadonlyMap<string, Owner>): void {
+  const existing = new Set([...owners.keys(), ...plan.access.users.map(({ name }) => name)]);
+  const bySkeleton = new Map([...owners.keys()].map((name) => [confusableSkeleton(name), name]));
+  for (const name of names.filter((each) => !existing.has(each))) {
+    const other = bySkeleton.get(confusableSkeleton(name));
+    if (other !== undefined)
+      throw new WizardError(
+        'answer-refused',
+        `the name ${name} looks like that of the user ${other}; nothing was changed`,
+        {
+          hint: `for another person, choose another name; for the same one, write ${other}`,
+        },
+      );
+  }
+}
+
 /**
  * A line that was added to the plan by hand, or came back with an older plan, may have a name that belongs to another user.
  * @throws WizardError `plan-refused`
@@ -58,6 +76,11 @@ export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Prom
     access: { ...plan.access, users: plan.access.users.filter(({ name }) => known.has(name)) },
   };
   const owners = ownersOutsidePlan(before, await synchronizePortal(before, dir, now));
+  refuseLookAlikes(
+    before,
+    added.map(({ name }) => name),
+    owners,
+  );
   const names = added.flatMap(({ name }) => (owners.has(name) ? [name] : [])).join(', ');
   if (names === '') return;
   throw new WizardError(

@@ -21,7 +21,7 @@ import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
 import { certificatesIssuedTo, validUserCertificates } from './certificates.js';
-import { nameOwnedError, ownersOutsidePlan } from './name-owner.js';
+import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
 
 // All user removals go through here: they are recorded in DIR and sent to the portal, and the certificates are revoked.
 
@@ -204,8 +204,9 @@ export async function revokeFormerHolders(
   );
   if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
   const view = await synchronizePortal(plan, dir, now);
-  for (const [name, owner] of ownersOutsidePlan(plan, view))
-    if (names.includes(name)) throw nameOwnedError(name, owner);
+  const owners = ownersOutsidePlan(plan, view);
+  refuseLookAlikes(plan, names, owners);
+  for (const [name, owner] of owners) if (names.includes(name)) throw nameOwnedError(name, owner);
   // A line may have been deleted from the plan without `quorate apply`.
   const deleted = await revokeUsersDeletedFromPlan(job, names);
   const ofPortal = new Set(view.issued.map(({ serial }) => serial));

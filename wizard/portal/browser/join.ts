@@ -7,6 +7,7 @@ interface Offer {
   readonly ticket: string;
   readonly name: string;
   readonly access: readonly string[];
+  readonly lastRequest?: string;
   readonly days: number;
   readonly approve: boolean;
   readonly used: boolean;
@@ -42,11 +43,17 @@ function stored(storage: 'localStorage' | 'sessionStorage', value?: object | nul
 function show(id: string): void {
   for (const part of document.querySelectorAll<HTMLElement>('main > form, section')) part.hidden = part.id !== id;
   document.querySelector<HTMLElement>(`#${id} h2`)?.focus();
+  placeErrorsIn(requireElement(`#${id}`));
 }
+
+/** Errors appear between the fields of a form or section and its button. */
+const placeErrorsIn = (part: Element): void =>
+  void part.insertBefore(requireElement('#problem'), part.querySelector(':scope > .actions'));
 
 /** Runs a button's action, and displays any error. */
 async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Promise<void> {
   setElementText('#problem', '');
+  placeErrorsIn(button.closest('form, section') ?? form);
   button.disabled = true;
   await work().catch(showError);
   button.disabled = false;
@@ -81,7 +88,6 @@ async function complete(progress: Progress): Promise<void> {
   stored('sessionStorage', { kit, keys: progress.keys });
   stored('localStorage', null);
   presentKit(kit, progress.keys).click();
-  setListItems('[data-granted]', kit.access ?? []);
   show('done');
 }
 
@@ -104,6 +110,7 @@ async function enterCode(): Promise<void> {
   setElementText('[data-name]', offer.name);
   setElementText('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
   setListItems('[data-access]', offer.access);
+  setElementText('[data-last-request]', offer.lastRequest?.replace(/^y/, 'Y') ?? '');
   requireElement('[data-approve]').hidden = !offer.approve;
   requireElement('[data-once]').hidden = offer.renewable;
   const get = requireElement<HTMLButtonElement>('#get');
@@ -140,6 +147,13 @@ for (const button of document.querySelectorAll<HTMLButtonElement>('[data-copy]')
     button.textContent = 'Copied';
   });
 
+const roleChoice = document.querySelector<HTMLSelectElement>('#request #role');
+if (roleChoice !== null) {
+  const describe = (): void => setElementText('#allows', roleChoice.selectedOptions[0]?.dataset.allows ?? '');
+  roleChoice.addEventListener('change', describe);
+  describe();
+}
+
 const earlier = stored('localStorage') as Progress | null;
 const finished = stored('sessionStorage') as { readonly kit: Kit; readonly keys: KeyPair } | null;
 // After a sign-in the page has the code already.
@@ -147,6 +161,5 @@ if (form.dataset.id) form.requestSubmit();
 else if (earlier !== null) void attempt(requireElement('form button'), () => complete(earlier));
 else if (finished !== null) {
   presentKit(finished.kit, finished.keys);
-  setListItems('[data-granted]', finished.kit.access ?? []);
   show('done');
 }

@@ -2,7 +2,8 @@
 
 import { strToU8, zipSync } from 'fflate';
 import { addKitLookup } from '../../artifacts/kit-location.js';
-import { requireElement } from './page.js';
+import { installLines } from './install-lines.js';
+import { requireElement, setElementText, setListItems } from './page.js';
 
 /** In PEM. */
 export interface KeyPair {
@@ -40,27 +41,34 @@ export function deviceName(): string {
 }
 
 /** Offers the kit as a file, and shows the commands that install it. */
-export function presentKit({ name, files, example }: Kit, { privateKey }: KeyPair): HTMLAnchorElement {
+export function presentKit(
+  { name, files, example, access = [] }: Kit,
+  { privateKey, publicKey }: KeyPair,
+): HTMLAnchorElement {
+  const { cluster = '', suffix = '' } = requireElement('#done').dataset;
+  // The same name as `kitFolderName`.
+  const folder = `${cluster}-${name}-${suffix}`;
+  // A browser renames a download whose name is taken, and the commands would then unpack the earlier one.
+  const keyId = publicKey
+    .replace(/-----.*|[^a-z\d]/gi, '')
+    .slice(-6)
+    .toLowerCase();
+  const zip = `${folder}-${keyId}.zip`;
   const settings = addKitLookup(files[`${name}.env`] ?? '');
   const all = Object.entries({ ...files, [`${name}.env`]: settings, [`${name}.key`]: privateKey });
   // Unix, with modes: only their user can read the files.
   const options = { os: 3, attrs: 0o100600 << 16 };
-  const zipped = zipSync(Object.fromEntries(all.map(([file, text]) => [`${name}/${file}`, [strToU8(text), options]])));
+  const zipped = zipSync(
+    Object.fromEntries(all.map(([file, text]) => [`${folder}/${file}`, [strToU8(text), options]])),
+  );
   const link = requireElement<HTMLAnchorElement>('[data-file]');
-  link.download = `${name}.zip`;
+  link.download = zip;
   link.textContent = link.download;
   link.href = URL.createObjectURL(new Blob([zipped as Uint8Array<ArrayBuffer>], { type: 'application/zip' }));
-  // Not in Downloads, which people clean up, and where macOS does not let scheduled jobs read.
-  const lines = {
-    sh: [`unzip ~/Downloads/${name}.zip -d ~ && cd ~/${name}`, `. ./${name}.env`],
-    powershell: [
-      `Expand-Archive ~\\Downloads\\${name}.zip ~; cd ~\\${name}`,
-      `Get-Content ${name}.ps1 -Raw | Invoke-Expression`,
-    ],
-  };
-  for (const [shell, first] of Object.entries(lines)) {
-    const block = requireElement(`[data-lines=${shell}]`);
-    block.textContent = [...first, example, block.dataset.renewal].join('\n');
-  }
+  for (const [shell, lines] of Object.entries(installLines({ cluster, name, folder, zip, example })))
+    setElementText(`[data-lines=${shell}]`, lines);
+  setElementText('[data-load]', `source ~/${folder}/${name}.env`);
+  setListItems('[data-granted]', access);
+  requireElement<HTMLDetailsElement>(navigator.userAgent.includes('Windows') ? '#powershell' : '#sh').open = true;
   return link;
 }

@@ -2,7 +2,8 @@
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { rename } from 'node:fs/promises';
-import { join } from 'node:path';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   ensureFolder,
@@ -13,12 +14,14 @@ import {
   privateMode,
   publicMode,
   readPrivateKey,
+  readText,
   replaceFile,
   writeNewFile,
 } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
-import { userNameRule } from '../../plan/rules.js';
+import { clusterOfSettings, kitFolderName } from '../../operations/users/kit-name.js';
+import { clusterNameRule, userNameRule } from '../../plan/rules.js';
 import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
 import type { InvitationProof } from '../enrolment/invitation.js';
 import { requestPortalJson } from './http.js';
@@ -57,13 +60,30 @@ const kitFilesOf = (name: string): readonly string[] => [
 
 const publicPem = (key: KeyObject): string => createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
 
+/** Whether a folder has this user's kit from this portal. */
+const hasOwnKit = async (folder: string, name: string, target: PortalAddress): Promise<boolean> =>
+  (await readKitPortal(folder))?.url === target.url &&
+  (await listFolder(folder)).every((file) => !file.endsWith('.env') || file === `${name}.env`);
+
+/** The user's earlier kit, in or below the working directory or the home folder; otherwise a new folder. */
+export async function chooseKitFolder(cluster: string, name: string, target: PortalAddress): Promise<string> {
+  if ((clusterNameRule(cluster) ?? userNameRule(name)) !== undefined)
+    throw new WizardError('usage', `the portal sent an invalid name: ${name} on ${cluster}`);
+  const named = kitFolderName(cluster, name, target.url);
+  // Portals of different clusters can have one address, such as a forwarded port.
+  const isEarlierKit = async (folder: string): Promise<boolean> =>
+    (await hasOwnKit(folder, name, target)) &&
+    clusterOfSettings(await readText(join(folder, `${name}.env`))) === cluster;
+  for (const folder of [resolve(named), resolve(name), resolve('.'), join(homedir(), named), join(homedir(), name)])
+    if (await isEarlierKit(folder).catch(() => false)) return folder;
+  return resolve(named);
+}
+
 /** @throws WizardError `usage`, `files-refused` unless the folder has no kit, or one that this one may replace */
 async function checkFolder(folder: string, name: string, target: PortalAddress): Promise<void> {
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
   const present = await listFolder(folder);
-  const isOwn =
-    (await readKitPortal(folder))?.url === target.url &&
-    present.every((file) => !file.endsWith('.env') || file === `${name}.env`);
+  const isOwn = await hasOwnKit(folder, name, target);
   if (isOwn || kitFilesOf(name).every((file) => !present.includes(file))) return;
   const hint = 'choose another folder with --out, or move this one away';
   throw new WizardError(

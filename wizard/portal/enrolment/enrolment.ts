@@ -8,6 +8,7 @@ import type { PortalContext } from '../context.js';
 import { issueUserCertificate, readUserPermissions } from '../issuing.js';
 import { describeAccess, renderKitFiles } from '../kit.js';
 import { EnrolmentError, invitationEndedError } from '../refused.js';
+import { describeLastRequest } from '../request-state.js';
 import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
 import type { Admission } from './method.js';
 import { SerialQueue } from './turns.js';
@@ -18,6 +19,8 @@ export interface EnrolmentOffer {
   readonly name: string;
   readonly cluster: string;
   readonly access: readonly string[];
+  /** The state of the user's last request for another role. */
+  readonly lastRequest?: string | undefined;
   readonly days: number;
   /** Whether an administrator has to approve the key. */
   readonly approve: boolean;
@@ -108,6 +111,7 @@ export class Enrolment {
       name,
       cluster,
       access,
+      lastRequest: await describeLastRequest(context, name),
       days,
       approve,
       used: state === 'joined',

@@ -1,6 +1,6 @@
 import { dayMs, looksLikeHost } from '#pki';
 import { roleRequestObstacle } from '../../access/desired/role-request.js';
-import { applyDecisions, isAwaitingApproval } from '../../access/records/decisions.js';
+import { readWaitingRequests } from '../../access/records/decisions.js';
 import type { AccessRequestTerms } from '../../access/records/invitations.js';
 import { checkNameIsFree, nameTakenError } from '../../access/records/names.js';
 import { readAccessFacts } from '../../access/sync.js';
@@ -10,6 +10,7 @@ import { parseExpiry } from '../../plan/until.js';
 import { quoteValue } from '../../text/shown.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
+import { requestEvent } from '../decisions.js';
 import { EnrolmentError } from '../refused.js';
 import type { RoleRequest } from '../signed-renewal.js';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';
@@ -126,13 +127,9 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
           'nothing was requested; an administrator can change roles and end dates with quorate user grant',
         );
       await this.#checkRoom(name);
-      await admit(context, {
-        ...waitingTerms,
-        name,
-        by: name,
-        deviceName,
-        request: { role, reason, until, ...origin },
-      });
+      const terms = { role, reason, until, ...origin };
+      const admission = await admit(context, { ...waitingTerms, name, by: name, deviceName, request: terms });
+      await context.history.record([requestEvent(admission, terms)], new Date(admission.at));
     });
     context.log('requested', { name, role, from: origin.from });
     return until;
@@ -151,9 +148,7 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     const { history } = this.#context;
     const { records } = await this.#context.connection();
     const now = this.#context.now();
-    const open = applyDecisions(await records.invitations(), history.events).filter(
-      (each) => each.request && isAwaitingApproval(each, now),
-    );
+    const open = (await readWaitingRequests(records, history.events, now)).filter((each) => each.request);
     // With two requests for a name, an administrator could approve the wrong one.
     if (open.some((each) => each.name === name))
       throw new EnrolmentError(

@@ -2,17 +2,28 @@
 
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
-import { type RoleReport, roleRemarks, type UserReport } from '../../access/desired/report.js';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { type RoleReport, reportAccess, roleRemarks, type UserReport } from '../../access/desired/report.js';
 import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
 import { groupByUser } from '../../access/history/grants.js';
 import { describeEvent } from '../../access/history/words.js';
 import type { Device } from '../../access/records/devices.js';
-import { describeProof, type InvitationWithId } from '../../access/records/invitations.js';
+import { type AccessRequestTerms, describeProof, type InvitationWithId } from '../../access/records/invitations.js';
+import {
+  describeRole,
+  type HeldRole,
+  resultingAccess,
+  rolePermissions,
+  type UserAccess,
+} from '../../access/resulting.js';
 import { effectiveRolePermissions, type UsersAndRoles } from '../../access/users-and-roles.js';
 import { basePathOf } from '../../operations/portal/contact.js';
 import { html, type Markup } from '../../pages/page.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import { formatEndDate } from '../../plan/until.js';
 import { formatTimestamp, pluralize } from '../../text/shown.js';
+import { outlastWarning } from '../decisions.js';
+import { maxReasonLength } from '../enrolment/request.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
 import { portalPage } from './pages.js';
@@ -93,7 +104,27 @@ ${rows.slice((number - 1) * rowsPerPage, number * rowsPerPage).map(rowOf)}</tbod
 ${last === 1 ? '' : html`<p class="pages">${link(number - 1, 'Previous')}<span>Page ${number} of ${last}</span>${link(number + 1, 'Next')}</p>`}`;
 }
 
-function waitingCard(view: AdminView, invitation: InvitationWithId, roles: readonly string[]): Markup {
+const roleList = (roles: readonly HeldRole[]): Markup =>
+  html`<ul>${roles.map((role) => html`<li>${describeRole(role)}</li>`)}</ul>`;
+
+/** The end date that the approver accepts or changes. */
+function endDateField({ now }: AdminView, request: AccessRequestTerms, { name, proposedUntil }: UserAccess): Markup {
+  const field = (label: string, value = ''): Markup =>
+    html`<label>Last day of access (${label})<input type="date" name="until" value="${value}" min="${now.toISOString().slice(0, 10)}"></label>`;
+  if (request.until !== undefined) return field('if not as requested');
+  if (proposedUntil === undefined) return field('optional');
+  return html`<input type="hidden" name="proposed" value="${proposedUntil}">
+${field(`as for the other roles of ${name}; clear it for none`, proposedUntil.slice(0, 10))}`;
+}
+
+function requestedAccess({ role, until, reason }: AccessRequestTerms, present: UserAccess, facts: AccessFacts): Markup {
+  const warning = outlastWarning(present, until);
+  return html`<p>It allows: ${rolePermissions(facts.store, role).join(', ') || 'nothing yet'}</p>
+${until === undefined ? '' : html`<p>Requested until ${formatEndDate(until)}${warning === undefined ? '' : html`; <strong class="expired">${warning}</strong>`}</p>`}
+<blockquote>${reason}</blockquote>`;
+}
+
+function waitingCard(view: AdminView, invitation: InvitationWithId, facts: AccessFacts): Markup {
   const { id, name, key = '', request, deviceName, at, by } = invitation;
   const what = request === undefined ? 'key' : 'request';
   const origin = request === undefined ? `invited by ${by}` : `from ${request.from}`;
@@ -101,18 +132,21 @@ function waitingCard(view: AdminView, invitation: InvitationWithId, roles: reado
     request?.proof === undefined
       ? html`<p>Ask ${name} whether the fingerprint is<br><strong><code>${shortFingerprint(createPublicKey(key))}</code></strong></p>`
       : html`<p>${name} is a user, and ${describeProof(request.proof)}.</p>`;
-  const today = view.now.toISOString().slice(0, 10);
+  const present = resultingAccess(facts, name);
+  const target = html`<input type="hidden" name="id" value="${id}"><input type="hidden" name="key" value="${key}">`;
+  // Two forms, so that Enter in the field for the reason does not approve.
   return html`<article class="card">
-<h3>${name} ${request === undefined ? 'has' : 'asks for'} ${(request === undefined ? roles : [request.role]).map((role) => html`<span class="tag">${role}</span>`)}</h3>
-${request?.until === undefined ? '' : html`<p>Until ${time(request.until)}, unless you choose another day</p>`}
-${request === undefined ? '' : html`<blockquote>${request.reason}</blockquote>`}
+<h3>${name} ${request === undefined ? 'has sent a key' : html`asks for <span class="tag">${request.role}</span>`}</h3>
+${request === undefined ? '' : requestedAccess(request, present, facts)}
+${present.roles.length === 0 ? '' : html`<p>Present roles:</p>${roleList(present.roles)}`}
 <p class="quiet">${time(at)}, ${origin}${deviceName === undefined ? '' : `, ${deviceName}`}</p>
 ${proof}
-<form method="post" action="${pathOf(view)}"><input type="hidden" name="id" value="${id}"><input type="hidden" name="key" value="${key}">
-${request === undefined ? '' : html`<label>Last day of access (optional)<input type="date" name="until" min="${today}"></label>`}
-<div class="actions"><button name="action" value="approve" aria-label="Approve the ${what} of ${name}">Approve</button>
-<button name="action" value="reject" class="plain" aria-label="Reject the ${what} of ${name}">Reject</button></div>
-</form>
+<form class="decision" method="post" action="${pathOf(view)}">${target}
+${request === undefined ? '' : endDateField(view, request, present)}
+<button name="action" value="approve" aria-label="Approve the ${what} of ${name}">Approve</button></form>
+<form class="decision" method="post" action="${pathOf(view)}">${target}<input type="hidden" name="action" value="reject">
+<label>Reason for a rejection, which ${name} sees<input name="reason" maxlength="${maxReasonLength}"></label>
+<button class="plain" aria-label="Reject the ${what} of ${name}">Reject</button></form>
 </article>`;
 }
 
@@ -127,7 +161,7 @@ const invitationLine = (view: AdminView, { id, name, state, ends }: InvitationWi
 <input type="hidden" name="id" value="${id}"><button name="action" value="reject" class="plain small" aria-label="Withdraw the invitation of ${name}">Withdraw</button></form></li>`;
 
 interface People {
-  readonly users: readonly UserReport[];
+  readonly facts: AccessFacts;
   readonly devices: readonly Device[];
   /** What the administrator has just done. */
   readonly last: AccessEvent | undefined;
@@ -140,17 +174,15 @@ function roleTag(user: Pick<UserReport, 'owner'>, grant: RoleReport): Markup {
   return html`<span class="tag">${grant.role}${remarks === '' ? '' : html` <small${grant.state === 'active' ? '' : html` class="expired"`}>${remarks}</small>`}</span>`;
 }
 
-export function peoplePage(view: AdminView, { users: all, devices, last }: People): string {
+export function peoplePage(view: AdminView, { facts, devices, last }: People): string {
   const devicesOf = groupByUser(devices);
-  const rolesOf = (name: string): readonly string[] =>
-    all.find((user) => user.name === name)?.grants.map(({ role }) => role) ?? [];
   const invitationsOf = groupByUser(
     view.pending.flatMap((each) => (each.request ? [] : [{ ...each, user: each.name }])),
   );
   const waiting = view.pending
     .filter(({ state, name, request }) => state === 'waiting' && matches(view, [name, request?.role, request?.reason]))
     .toReversed();
-  const users = all.filter((user) =>
+  const users = reportAccess(facts).filter((user) =>
     matches(view, [
       user.name,
       origins[user.owner],
@@ -169,8 +201,8 @@ export function peoplePage(view: AdminView, { users: all, devices, last }: Peopl
   return layout(
     view,
     '',
-    html`${last === undefined ? '' : html`<p role="status">${last.user}: ${describeEvent(last)}</p>`}
-${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, rolesOf(each.name)))}</div>`}
+    html`${last === undefined ? '' : html`<div role="status"><p>${last.user}: ${describeEvent(last)}</p>${last.kind === 'granted' ? roleList(resultingAccess(facts, last.user).roles) : ''}</div>`}
+${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, facts))}</div>`}
 <h2>${pluralize(users.length, 'user')}</h2>
 ${table(view, ['User', 'Roles', 'Source', 'Devices'], users, cellsOf)}
 <p class="quiet">To end access: <code>quorate device revoke ID</code>, <code>quorate user revoke NAME ROLE</code> or <code>quorate user remove NAME</code>.</p>`,

@@ -1,6 +1,5 @@
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
-import { reportAccess } from '../../access/desired/report.js';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
 import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
@@ -36,6 +35,8 @@ const decisionSchema = z.object({
   key: z.string().default(''),
   action: z.enum(['approve', 'reject']).default('approve'),
   until: z.string().default(''),
+  /** The end date that the page proposed, whose time a date field can't show. */
+  proposed: z.string().default(''),
   reason: z.string().default(''),
 });
 
@@ -83,20 +84,21 @@ async function people(request: PortalRequest): Promise<PortalResponse> {
   const { portal, query } = request;
   const view = await viewOf(request);
   const { store, records } = await portal.connection();
+  const showsPermissions = query.has('done') || view.pending.some(({ state }) => state === 'waiting');
   const [facts, stored, revocations] = await Promise.all([
-    readAccessFacts(await portal.access.site(false), { roles: [] }),
+    readAccessFacts(await portal.access.site(false), showsPermissions ? {} : { roles: [] }),
     records.certificates(),
     portal.register.revocations(),
   ]);
   const known = { issued: [...stored, ...portal.register.issued], revocations, history: view.history };
   const devices = listDevices(known, portal.files.settings, store.sealId, view.now);
   const last = view.history.find(({ id }) => id === query.get('done'));
-  return htmlResponse(peoplePage(view, { users: reportAccess(facts), devices, last }));
+  return htmlResponse(peoplePage(view, { facts, devices, last }));
 }
 
 async function decide(request: PortalRequest): Promise<PortalResponse> {
   const { portal } = request;
-  const { id, key, action, until, reason } = decisionSchema.parse(request.body);
+  const { id, key, action, until, proposed, reason } = decisionSchema.parse(request.body);
   const by = await administratorOf(request);
   // One at a time: two administrators may decide the same request.
   const { name } = await portal.enrolment.turns.take(async () => {
@@ -120,7 +122,11 @@ async function decide(request: PortalRequest): Promise<PortalResponse> {
     if (action === 'reject')
       await withdrawInvitation(desk, invitation, sanitizeText(reason, maxReasonLength) || undefined);
     else {
-      const terms = { offered: portal.files.settings.requests?.roles ?? [], until: parseEndDate(until, desk.now) };
+      const chosen = parseEndDate(until === proposed.slice(0, 10) ? proposed : until, desk.now);
+      const terms = {
+        offered: portal.files.settings.requests?.roles ?? [],
+        until: chosen ?? invitation.request?.until,
+      };
       await portal.access.exclusively(() => approveInvitation(desk, invitation, terms));
     }
     return invitation;

@@ -1,10 +1,11 @@
 // The portal's pages for users. They load nothing from elsewhere; their script is browser/join.ts.
 
-import { dailyRenewalCommands } from '#templates';
+import { etcdctlSources, reloadExample } from '#templates';
 import { storeCallOptions } from '../../access/records/sealed.js';
 import { readRolePermissions } from '../../access/rights.js';
 import { basePathOf, portalLink } from '../../operations/portal/contact.js';
 import { joinCommandLine } from '../../operations/portal/script.js';
+import { kitFolderSuffix } from '../../operations/users/kit-name.js';
 import { html, type Markup, renderPage } from '../../pages/page.js';
 import type { PortalContext } from '../context.js';
 import { maxReasonLength, requestsDisabledError } from '../enrolment/request.js';
@@ -50,6 +51,31 @@ ${content}
 const contactLine = ({ settings: { requests } }: PortalFiles): Markup | '' =>
   requests?.contact === undefined ? '' : html`<p>Contact: ${requests.contact}</p>`;
 
+const installSection = ({
+  settings,
+  contact,
+}: PortalFiles): Markup => html`<section id="done" class="card" data-cluster="${settings.cluster}" data-suffix="${kitFolderSuffix(contact.url)}" hidden>
+<h2 tabindex="-1">You have access</h2>
+<ul data-granted></ul>
+<p>Your kit <a data-file></a> was downloaded. Anyone who has it can sign in as you.</p>
+<p>Copy these lines into a terminal. They move the kit to your home folder, test it with <code>etcdctl</code>, and set up automatic renewal.</p>
+<details id="sh"><summary>Linux and macOS</summary>
+<pre data-lines="sh"></pre>
+<button type="button" class="small" data-copy="sh">Copy</button>
+<p class="quiet">In each new terminal: <code data-load></code></p></details>
+<details id="powershell"><summary>Windows, in PowerShell</summary>
+<pre data-lines="powershell"></pre>
+<button type="button" class="small" data-copy="powershell">Copy</button>
+<p class="quiet">In each new terminal, repeat the line that begins with <code>cd</code>.</p></details>
+<details><summary>If you don't have etcdctl</summary>
+<ul><li>Debian and Ubuntu: <code>${etcdctlSources.debian}</code></li>
+<li>macOS: <code>${etcdctlSources.macos}</code></li>
+<li>Other systems: <a href="${etcdctlSources.releases}" target="_blank" rel="noreferrer">etcd's releases</a></li></ul></details>
+<details><summary>If a service uses the kit</summary>
+<p>Most client libraries read the certificate only at startup, and can't reconnect once it has expired. Have each renewal restart or reload the service. In the kit's folder:</p>
+<pre>${reloadExample}</pre></details>
+</section>`;
+
 /** The page sections shown after a code or an access request is submitted. */
 const laterSteps = (files: PortalFiles): Markup => html`<section id="waiting" class="card" hidden>
 <h2 tabindex="-1">Waiting for an administrator</h2>
@@ -58,25 +84,17 @@ const laterSteps = (files: PortalFiles): Markup => html`<section id="waiting" cl
 ${contactLine(files)}
 <p class="quiet">This page continues automatically. You can close it, and open it again in this browser.</p>
 </section>
-<section id="done" class="card" hidden>
-<h2 tabindex="-1">You have access</h2>
-<p><a data-file></a> was downloaded. Anyone who has it can sign in as you. Copy these lines into a terminal: they unpack it in your home folder, test it with <code>etcdctl</code>, and set up automatic renewal.</p>
-<ul data-granted></ul>
-<h3>Linux and macOS</h3>
-<pre data-lines="sh" data-renewal="${dailyRenewalCommands.sh}"></pre>
-<button type="button" class="plain small" data-copy="sh">Copy</button>
-<h3>Windows, in PowerShell</h3>
-<pre data-lines="powershell" data-renewal="${dailyRenewalCommands.powershell}"></pre>
-<button type="button" class="plain small" data-copy="powershell">Copy</button>
-</section>
+${installSection(files)}
 <p id="problem" role="alert"></p>
 <noscript><p>This page needs JavaScript to create your key.</p></noscript>`;
 
 const terminalWays = (
   { contact }: PortalFiles,
   id: string,
-): Markup => html`<p class="quiet">Or in a terminal: <code>quorate join '${portalLink(contact, `/join/${id}`)}'</code></p>
-<p class="quiet">Without Quorate: <code>${joinCommandLine(contact, id)}</code></p>`;
+): Markup => html`<details><summary>Use a terminal instead</summary>
+<pre>quorate join '${portalLink(contact, `/join/${id}`)}'</pre>
+<p>Without Quorate:</p>
+<pre>${joinCommandLine(contact, id)}</pre></details>`;
 
 /** For a user who has signed in. */
 function roleRequestForm(files: PortalFiles): Markup | '' {
@@ -90,13 +108,13 @@ function roleRequestForm(files: PortalFiles): Markup | '' {
 <textarea id="reason" name="reason" required maxlength="${maxReasonLength}" rows="3"></textarea>
 <label for="until">Last day of access (optional)</label>
 <input id="until" name="until" type="date">
-<button>Send request</button>
+<p class="actions"><button>Send request</button></p>
 </form></details>`;
 }
 
 const roleRequestSent = (files: PortalFiles): Markup => html`<section id="sent" class="card" hidden>
 <h2 tabindex="-1">Your request was sent</h2>
-<p>Once an administrator has approved it, the kit that you already have gets the role. You can close this page.</p>
+<p>Once an administrator has approved it, the kit that you already have gets the role. To see the decision, sign in again or renew your kit.</p>
 ${contactLine(files)}
 </section>`;
 
@@ -110,21 +128,22 @@ export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & 
     html`<form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
 <label for="code">The code that you were given with this link</label>
 <input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false" autofocus>
-<button>Continue</button>
+<p class="actions"><button>Continue</button></p>
 ${entry.code === undefined ? terminalWays(files, entry.id) : ''}
+${files.contact.pin === undefined || entry.code !== undefined ? '' : html`<p class="quiet">To be sure that this is the right portal, compare the SHA-256 fingerprint of its certificate, which your browser shows beside the address, with the one in your invitation.</p>`}
 </form>
 <section id="offer" class="card" hidden>
 <h2 tabindex="-1">You get access as <span data-name></span></h2>
 <ul data-access></ul>
+<p><strong data-last-request></strong></p>
 <p>Your key is created in this browser and never leaves your machine. The certificate is valid for <span data-days></span>.</p>
 <p data-approve hidden>An administrator has to approve your key first.</p>
 <p data-once hidden>Your provider allows no renewal: sign in again when the certificate has expired.</p>
-<p><button type="button" id="get">Create my key and download</button></p>
+<p class="actions"><button type="button" id="get">Create my key and download</button></p>
 ${entry.code === undefined ? '' : roleRequestForm(files)}
 </section>
 ${entry.code === undefined ? '' : roleRequestSent(files)}
-${laterSteps(files)}
-${files.contact.pin === undefined ? '' : html`<p class="quiet">To be sure that this is the right portal, compare the SHA-256 fingerprint of its certificate, which your browser shows beside the address, with the one in your invitation.</p>`}`,
+${laterSteps(files)}`,
     'join',
   );
 
@@ -139,7 +158,8 @@ export async function requestPage(context: PortalContext): Promise<string> {
     const rights = await readRolePermissions(client, [role], AbortSignal.timeout(storeCallOptions.timeoutMs)).catch(
       () => undefined,
     );
-    return html`<option value="${role}">${role}${rights === undefined ? '' : `: ${describePermissions(rights).join(', ')}`}</option>`;
+    const allows = rights === undefined ? '' : `Permissions: ${describePermissions(rights).join(', ') || 'none'}`;
+    return html`<option value="${role}" data-allows="${allows}">${role}</option>`;
   };
   return userPage(
     files,
@@ -149,11 +169,12 @@ export async function requestPage(context: PortalContext): Promise<string> {
 <label for="name">User name</label>
 <input id="name" name="name" required maxlength="64" autocomplete="username" autocapitalize="none" spellcheck="false" autofocus>
 <label for="role">Role</label>
-<select id="role" name="role">${await Promise.all(requests.roles.map(option))}</select>
+<select id="role" name="role" aria-describedby="allows">${await Promise.all(requests.roles.map(option))}</select>
+<p id="allows" class="quiet"></p>
 <label for="reason">What do you need it for?</label>
 <textarea id="reason" name="reason" required maxlength="${maxReasonLength}" rows="3"></textarea>
 <p class="quiet">Your key is created in this browser and never leaves your machine.</p>
-<button>Send request</button>
+<p class="actions"><button>Send request</button></p>
 </form>
 ${laterSteps(files)}`,
     'join',
@@ -187,7 +208,7 @@ export const terminalSignInPage = (files: PortalFiles, next?: string): string =>
       ? html`<form class="card" method="post">
 <label for="code">The code that your terminal shows</label>
 <input id="code" name="code" required maxlength="20" autocomplete="off" autocapitalize="characters" spellcheck="false" autofocus>
-<button>Continue</button>
+<p class="actions"><button>Continue</button></p>
 <p class="quiet">That terminal gets your access. Never type a code that someone has sent you.</p>
 </form>`
       : html`<p><a class="button" href="${next}">Sign in</a></p>`,

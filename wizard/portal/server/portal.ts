@@ -17,6 +17,7 @@ import { CertificateRegistry } from '../register.js';
 import { RenewalService } from '../renewal.js';
 import { type ConnectedStore, StoreConnection } from '../store-connection.js';
 import { AdminAuthenticator } from './administrators.js';
+import { PortalMetrics } from './metrics.js';
 
 interface PortalOptions {
   /** The portal's files. */
@@ -60,6 +61,7 @@ export class Portal implements PortalContext {
   readonly requests: AccessRequestMethod;
   readonly renewals: RenewalService;
   readonly administrators: AdminAuthenticator;
+  readonly metrics = new PortalMetrics(this);
   readonly now: () => Date;
   readonly log: Log;
   /** Set only if the plan configures them. */

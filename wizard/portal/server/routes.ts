@@ -132,7 +132,8 @@ export const routes: Routes = {
   'GET /join.js': () => script('join'),
   'GET /admin.js': () => script('admin'),
   'GET /join/*': ({ portal, id }) => htmlResponse(joinPage(portal.files, { id })),
-  'GET /join/*/script': ({ portal, id }) => textResponse(joinScript(portal.files.contact, `/join/${id}/kit`, 'code')),
+  'GET /join/*/script': ({ portal, id }) =>
+    textResponse(joinScript(portal.files.contact, portal.files.settings.cluster, `/join/${id}/kit`, 'code')),
   'POST /join/*/code': async ({ portal, id, body }) =>
     jsonResponse(await portal.enrolment.enter(id, z.string().parse(body.code))),
   'POST /join/*/certificate': async (request) => jsonResponse(await join(request)),
@@ -140,7 +141,8 @@ export const routes: Routes = {
   'GET /request': async ({ portal }) => htmlResponse(await requestPage(portal)),
   'POST /request': askForAccess,
   [`POST ${roleRequestPath}`]: askForRole,
-  'GET /jobs/script': ({ portal }) => textResponse(joinScript(portal.files.contact, '/jobs/kit', 'token')),
+  'GET /jobs/script': ({ portal }) =>
+    textResponse(joinScript(portal.files.contact, portal.files.settings.cluster, '/jobs/kit', 'token')),
   'POST /jobs/certificate': async (request) => jsonResponse(await exchangeToken(request)),
   'POST /jobs/kit': async (request) => joinedArchive(await exchangeToken(request)),
   // Kits of the first release write this response over their certificate.
@@ -153,10 +155,7 @@ export const routes: Routes = {
   [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>
     textResponse(await portal.renewals.renewSigned(renewalSchema.parse(body))),
   [`POST ${exchangePath}`]: exchange,
-  'GET /metrics': () =>
-    textResponse(
-      `# TYPE process_start_time_seconds gauge\nprocess_start_time_seconds ${Math.floor(performance.timeOrigin / 1000)}\n`,
-    ),
+  'GET /metrics': async ({ portal }) => textResponse(await portal.metrics.render()),
   'GET /healthz': async ({ portal }) => {
     // Fails unless the store answers a linearizable read.
     await portal.register.revocations();

@@ -24,7 +24,7 @@ async function downloadedKit(page: Page, home: string, name: string): Promise<st
     mkdirSync(dirname(join(home, path)), { recursive: true });
     writeFileSync(join(home, path), content, { mode: 0o600 });
   }
-  return join(home, name);
+  return join(home, dirname(Object.keys(files).find((path) => path.endsWith(`/${name}.env`)) ?? ''));
 }
 
 async function withProvider(t: ExecutionContext, engine: 'included' | 'etcd') {

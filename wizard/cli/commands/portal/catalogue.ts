@@ -1,4 +1,4 @@
-import { defineCommand, expiryOptions, jsonOption } from '../command.js';
+import { defineCommand, expiryOptions, jsonOption, newRoleOptions } from '../command.js';
 
 // The commands for self-service access, in the order of --help.
 
@@ -8,6 +8,7 @@ export const portalCommands = {
     arguments: { '[name]': 'user name' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
+      ...newRoleOptions,
       ...expiryOptions,
       '--for <time>': 'how long the link can be used, such as 2h or 3d; by default 24h',
       '--approve': 'require approval of the key before issuing a certificate: quorate user approve NAME',
@@ -53,7 +54,8 @@ export const portalCommands = {
     summary: 'get access on your own machine: by an invitation, single sign-on, or the token of a CI job',
     arguments: { '<link>': "the link that you were sent, or the portal's address, including the part after #" },
     options: {
-      '--out <folder>': 'folder for your key and certificate; by default ./NAME. Your earlier kit there is replaced',
+      '--out <folder>':
+        'folder for your key and certificate; by default ./CLUSTER-NAME-ID, in scripts ./NAME. Your earlier kit there is replaced',
       '--device <name>': 'the name of this machine for the administrator; by default its host name',
       '--code-env <name>': 'read the code from this environment variable, instead of asking',
       '--code-fd <n>': 'read it from this file descriptor',

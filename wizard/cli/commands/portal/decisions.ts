@@ -5,23 +5,30 @@ import { shortFingerprint } from '#pki';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
+import { describeRole } from '../../../access/resulting.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireRole } from '../../../operations/roles.js';
+import { observeUserAccess } from '../../../operations/users/report.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { parseExpiry } from '../../../plan/until.js';
-import { approveInvitation, withdrawInvitation } from '../../../portal/decisions.js';
+import { formatEndDate, parseExpiry } from '../../../plan/until.js';
+import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../portal/decisions.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../user/agree.js';
+import { chooseEndDate, printAccess } from '../user/resulting-access.js';
 
 async function readPending({ dir, now }: Context, plan: Plan) {
   const view = await synchronizePortal(plan, dir, now());
-  return { pending: pendingInvitations(view, now()), desk: { revocations: view.revocations, now: now() } };
+  return {
+    pending: pendingInvitations(view, now()),
+    devices: view.devices,
+    desk: { revocations: view.revocations, now: now() },
+  };
 }
 
 /** @throws WizardError `answer-refused` */
@@ -38,6 +45,11 @@ export async function listAccessRequests(context: Context, given: Options<'acces
   const { terminal } = context;
   const plan = await readPlan(context);
   const waiting = (await readPending(context, plan)).pending.filter(({ state }) => state === 'waiting').toReversed();
+  const access = await observeUserAccess(
+    context,
+    plan,
+    waiting.map(({ name }) => name),
+  );
   const rows = waiting.map(({ name, request, key, deviceName, at }) => ({
     name,
     roles: request === undefined ? (plan.access.users.find((user) => user.name === name)?.roles ?? []) : [request.role],
@@ -47,6 +59,7 @@ export async function listAccessRequests(context: Context, given: Options<'acces
     fingerprint: key && shortFingerprint(createPublicKey(key)),
     proof: request?.proof,
     until: request?.until,
+    proposedUntil: access?.of(name).proposedUntil,
     at,
   }));
   if (given.json === true) return terminal.json({ requests: rows });
@@ -58,13 +71,39 @@ export async function listAccessRequests(context: Context, given: Options<'acces
     ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
     ...rows.map(({ name, roles, until, at, fingerprint, proof, reason }) => [
       name,
-      roles.map(quoteIfNeeded).join(', ') + (until === undefined ? '' : ` (until ${formatTimestamp(until)})`),
+      roles.map(quoteIfNeeded).join(', ') + (until === undefined ? '' : ` (until ${formatEndDate(until)})`),
       formatTimestamp(at),
       fingerprint ?? `(proven by ${proof})`,
       reason ?? '(invited)',
     ]),
   ]);
+  for (const { name, proposedUntil } of rows)
+    if (proposedUntil !== undefined)
+      terminal.say(`the access of ${name} was granted ${formatGrantExpiry(proposedUntil)}`);
   terminal.say(`to answer: ${command('user approve NAME')}, or ${command('user reject NAME')}`);
+}
+
+/** Shows the user's present access, and what the approval would add. @returns the end date of the new role */
+async function reviewRequest(
+  context: Context,
+  plan: Plan,
+  { name, request }: InvitationWithId,
+  given: Options<'user approve'>,
+): Promise<string | undefined> {
+  const { terminal } = context;
+  const access = await observeUserAccess(context, plan, [name]);
+  const present = access?.of(name);
+  terminal.say(`user:        ${name}${request?.proof === undefined ? '' : `, who ${describeProof(request.proof)}`}`);
+  for (const held of present?.roles ?? []) terminal.say(`has:         ${describeRole(held)}`);
+  if (request === undefined) return undefined;
+  const role = given.role?.[0] ?? request.role;
+  const allowed = access === undefined ? '' : `: ${access.permissionsOf(role).join(', ') || 'no permissions'}`;
+  terminal.say(`new role:    ${quoteIfNeeded(role)}${allowed}`);
+  terminal.say(`reason:      ${request.reason}\nfrom:        ${request.from}`);
+  if (given.until !== undefined || request.until === undefined) return chooseEndDate(context, given, present);
+  const warning = present && outlastWarning(present, request.until);
+  if (warning !== undefined) terminal.warn(warning);
+  return request.until;
 }
 
 /** `quorate user approve`, for an access request or the key of a user who was invited with `--approve`. */
@@ -79,9 +118,8 @@ export async function approvePendingRequest(
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, name);
   const { request, key } = waiting;
-  const until = typedUntil ?? request?.until;
   const [role, ...more] = given.role ?? [];
-  if (more.length > 0 || (request === undefined && until !== undefined))
+  if (more.length > 0 || (request === undefined && typedUntil !== undefined))
     throw usageError(
       'an approval grants only one role, and --until applies only to access requests',
       `${command('user grant', name, 'ROLE')} grants more roles`,
@@ -93,9 +131,8 @@ export async function approvePendingRequest(
       : [role ?? request.role];
   const publicKey = key === undefined ? undefined : createPublicKey(key);
   const spoken = publicKey && shortFingerprint(publicKey);
+  const until = await reviewRequest(context, plan, waiting, given);
   const granted = `the role ${roles.join()}${until === undefined ? '' : ` ${formatGrantExpiry(until)}`}`;
-  terminal.say(`user:        ${name}${request?.proof === undefined ? '' : `, who ${describeProof(request.proof)}`}`);
-  if (request !== undefined) terminal.say(`reason:      ${request.reason}\nfrom:        ${request.from}`);
   if (publicKey === undefined) await confirmRoleRequest(context, given, `Give ${name} ${granted}?`);
   else {
     terminal.say(`fingerprint: ${spoken} (ask the user by phone whether it is the same)`);
@@ -110,6 +147,7 @@ export async function approvePendingRequest(
   if (given.json === true) return terminal.json({ name, roles, spoken, until: terms.until });
   if (request === undefined) return terminal.done(`approved the key of ${name}, who now gets a certificate`);
   terminal.say(`approved: ${name} has ${granted}${key === undefined ? '' : ', and now gets a certificate'}`);
+  printAccess(context, (await observeUserAccess(context, plan, [name]))?.of(name));
   if (until !== undefined) await explainGrantExpiry(context, plan);
 }
 
@@ -127,10 +165,10 @@ export async function rejectAccessRequest(context: Context, given: Options<'user
 export async function withdrawInvitations(context: Context, given: Options<'invite'>): Promise<void> {
   const { terminal, dir } = context;
   const { name, role, from, until } = given;
-  if (name === undefined || (role ?? from ?? until) !== undefined)
+  if (name === undefined || (role ?? from ?? until ?? given.read ?? given.write ?? given.readwrite) !== undefined)
     throw usageError('--withdraw takes only a name', [{ command: ['invite', 'NAME', '--withdraw'] }]);
   const plan = await readPlan(context);
-  const { pending, desk } = await readPending(context, plan);
+  const { pending, desk, devices } = await readPending(context, plan);
   const own = pending.filter((each) => each.name === name && each.method === undefined);
   if (own.length === 0) {
     const hint = `if it was used: ${command('device list')} shows by which device, and ${command('device revoke')} ends its access`;
@@ -140,7 +178,10 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
     for (const each of own) await withdrawInvitation(at, each);
   });
   if (given.json === true) return terminal.json({ name, withdrawn: own.length });
-  terminal.say(
-    `withdrew ${pluralize(own.length, 'invitation')}; ${name} is still a user: ${command('user remove', name)}`,
-  );
+  // Removal is not suggested for a user with a kit: the invitation may have been meant for a namesake.
+  const hasKit =
+    devices.some(({ user }) => user === name) ||
+    plan.access.users.some((user) => user.name === name && user.key !== 'portal');
+  const rest = hasKit ? 'keeps their other kits' : `is still a user: ${command('user remove', name)}`;
+  terminal.say(`withdrew ${pluralize(own.length, 'invitation')}; ${name} ${rest}`);
 }

@@ -1,5 +1,6 @@
 // What `quorate invite` prints for one user.
 
+import { describeRole, type UserAccess } from '../../../access/resulting.js';
 import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
 import { currentTransport } from '../../../store/transport.js';
@@ -9,6 +10,8 @@ import { formatGrantExpiry } from '../until.js';
 interface Invitation {
   readonly name: string;
   readonly roles: readonly string[];
+  /** When the last of them ends. */
+  readonly until: string | undefined;
   readonly link: string;
   readonly code: string;
   readonly ends: string;
@@ -19,26 +22,29 @@ interface Invitation {
 /** Half of a SHA-256 fingerprint, with its colons. */
 const fingerprintLine = /.{1,48}/g;
 
-/** @param until when the roles end */
+/** @param access undefined if the store could not be read */
 export function printInvitation(
   terminal: Terminal,
   invitation: Invitation,
-  until: string | undefined,
+  access: UserAccess | undefined,
   portal: PortalEndpoint,
 ): void {
-  const { name, link, code, ends } = invitation;
+  const { name, link, code, ends, until } = invitation;
   const roles = invitation.roles.join(', ') || '(none)';
+  const held = access?.roles.map((role) => `  ${describeRole(role)}`) ?? [];
   if (!terminal.isBrief) {
     terminal.result(link);
     terminal.say(`code: ${code}`);
     terminal.say(`send ${name} the link, and share the code over a separate channel, such as by phone`);
     terminal.say(`valid once, until ${ends}, for the roles ${roles}`);
+    for (const line of held) terminal.say(line);
     if (until !== undefined) terminal.say(`the access lasts ${formatGrantExpiry(until)}`);
     terminal.say(`in a terminal: quorate join '${link}'`);
     terminal.sayCommands(`without quorate: ${invitation.terminal}`);
     return;
   }
   terminal.done(`invited ${name} as ${roles}${until === undefined ? '' : `, ${formatGrantExpiry(until)}`}`);
+  for (const line of held) terminal.say(line);
   terminal.heading(`Send this to ${name}`);
   terminal.say(`  Open this link in a browser, or run quorate join with it. It works once, until ${ends}.`);
   terminal.snippet([link]);

@@ -1,78 +1,65 @@
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { toCsv } from '../../../access/history/csv.js';
-import { isPortalRunning, synchronizePortal } from '../../../access/records/synchronize.js';
+import { isPortalRunning } from '../../../access/records/synchronize.js';
+import { describeRole, type UserAccess } from '../../../access/resulting.js';
 import { command, renderHint } from '../../../errors/hints.js';
-import { usageError } from '../../../errors/usage.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
 import { startPortalHint } from '../../../operations/service-findings.js';
 import { authDisabledWarning, createPlanEditOptions } from '../../../operations/users/add.js';
-import { ownersOutsidePlan } from '../../../operations/users/name-owner.js';
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
-import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
+import { observeUserAccess } from '../../../operations/users/report.js';
+import type { Plan } from '../../../plan/plan.js';
 import {
   addPortal,
   type CreatedInvitation,
   checkInvitees,
-  type Invitee,
   invite as inviteUsers,
   parseLinkLifetime,
 } from '../../../portal/invite.js';
-import { readInvitees } from '../../../portal/invitees-csv.js';
 import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
-import { chooseOne } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
-import { requirePlanFile } from '../plan-file.js';
-import { explainGrantExpiry, parseUntilOption } from '../until.js';
+import { explainGrantExpiry } from '../until.js';
+import { warnOfKeptRoles } from '../user/resulting-access.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
-
-/** @throws WizardError `usage`, `files-refused` */
-async function inviteesOf(context: Context, given: Options<'invite'>, now: Date): Promise<readonly Invitee[]> {
-  const { name, from, role: roles = [] } = given;
-  const defaults = { roles, until: parseUntilOption(given, now) };
-  if (from !== undefined && name === undefined) {
-    await requirePlanFile(context);
-    const { access } = await previewPlanEdit(context.dir, (text) => text);
-    const knownRoles = [rootUserAndRole, ...access.roles.map((role) => role.name)];
-    return readInvitees(resolve(from), { defaults, knownRoles, now, warn: (text) => context.terminal.warn(text) });
-  }
-  if (from === undefined && name !== undefined) return [{ name, ...defaults }];
-  throw usageError(
-    'name one user, or a file with several',
-    `${command('invite NAME --role ROLE')}, or ${command('invite --from people.csv')}`,
-  );
-}
+import { chooseInvitees } from './invitees.js';
 
 const linksOf = (contact: PortalEndpoint, { id }: CreatedInvitation) => ({
   link: portalLink(contact, `/join/${id}`),
   terminal: joinCommandLine(contact, id),
 });
 
-/** Asks for the role of a new user, who can't be invited without one. */
-async function withChosenRole(plan: Plan, { dir, now }: Context, invitee: Invitee): Promise<Invitee> {
-  const { name, roles } = invitee;
-  if (roles.length > 0 || usersOf(plan).some((user) => user.name === name)) return invitee;
-  if (ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).has(name)) return invitee;
-  const { roleQuestion } = await import('../../questions/access-tasks.js');
-  return { ...invitee, roles: [await chooseOne(`Role of ${name}`, roleQuestion(plan).choices)] };
+/** An invitation with roles looks like that of a new user, but adds a device to an existing one. */
+function warnOfNamesake({ terminal }: Context, before: Plan, { name, devices }: CreatedInvitation): void {
+  const hasKitInDir = before.access.users.some((user) => user.name === name && user.key !== 'portal');
+  if (devices.length === 0 && !hasKitInDir) return;
+  const others =
+    devices.length === 0 ? '' : `, and these devices have the same roles: ${devices.map(quoteIfNeeded).join(', ')}`;
+  terminal.warn(`${name} is a user already${others}`);
+  terminal.hint(`if this is another person, choose another name, and run ${command('invite', name, '--withdraw')}`);
+}
+
+/** Users with the same roles and end dates are listed together. */
+function printInvitedAccess(context: Context, users: readonly UserAccess[]): void {
+  const groups = new Map<string, string[]>();
+  for (const { name, roles } of users) {
+    const lines = roles.map((role) => `  ${describeRole(role)}`).join('\n') || '  (none)';
+    groups.set(lines, [...(groups.get(lines) ?? []), name]);
+  }
+  for (const [lines, names] of groups) context.terminal.say(`roles of ${names.join(', ')}:\n${lines}`);
 }
 
 export async function inviteCommand(context: Context, given: Options<'invite'>): Promise<void> {
   if (given.withdraw === true) return withdrawInvitations(context, given);
   const { terminal, dir } = context;
   const lifeMs = parseLinkLifetime(given.for);
-  const named = await inviteesOf(context, given, context.now());
-  await requirePlanFile(context);
-  const before = await previewPlanEdit(dir, (text) => text);
   const isGuided = terminal.interactive && terminal.isOnScreen && given.yes !== true && given.json !== true;
-  const invitees =
-    isGuided && given.from === undefined
-      ? await Promise.all(named.map((each) => withChosenRole(before, context, each)))
-      : named;
+  const invitees = await chooseInvitees(context, given, isGuided);
+  const before = await previewPlanEdit(dir, (text) => text);
   // A rejected invitation must not add or start a portal.
   if (before.portal === undefined || isGuided) await checkInvitees(dir, invitees, context.now());
   const starter = isGuided ? await import('./offer.js') : undefined;
@@ -96,6 +83,17 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.warn(`links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan))}`);
   if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
   if (!complete) terminal.warn(portalUnreachableWarning());
+  const observed = await observeUserAccess(
+    context,
+    await previewPlanEdit(dir, (text) => text),
+    invited.map(({ name }) => name),
+  );
+  const access = invited.flatMap(({ name }) => observed?.of(name) ?? []);
+  const withRoles = new Set(invitees.flatMap(({ name, roles }) => (roles.length > 0 ? name : [])));
+  for (const each of invited.filter(({ name }) => withRoles.has(name))) {
+    warnOfNamesake(context, before, each);
+    warnOfKeptRoles(context, observed?.of(each.name));
+  }
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const common = { ends: ends.toISOString(), approve, fingerprint: contact.fingerprint, authIsOn };
   const results = invited.map((each) => ({
@@ -109,7 +107,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const [first] = results;
   if (given.json === true) return terminal.json(given.from === undefined ? first : { invitations: results });
   if (given.from === undefined && first !== undefined) {
-    printInvitation(terminal, first, first.until, contact);
+    printInvitation(terminal, first, access[0], contact);
   } else {
     terminal.bytes(
       toCsv(
@@ -120,13 +118,9 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.say(
       `invited ${pluralize(results.length, 'user')}; send each the link, and share the code over a separate channel`,
     );
+    terminal.say('in the list, "ends" is when the link expires, and "until" when the access does');
+    printInvitedAccess(context, access);
   }
-  for (const { name, devices } of invited.filter(
-    (each) => each.devices.length > 0 && invitees.some((user) => user.name === each.name && user.roles.length > 0),
-  ))
-    terminal.warn(
-      `${name} is a user already, and these devices have the same roles: ${devices.map(quoteIfNeeded).join(', ')}. If this is another person: ${command('user remove', name)}, and invite them again`,
-    );
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);
   if (replaced.length > 0) terminal.say(`the earlier link no longer works for: ${replaced.join(', ')}`);
   if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(context, plan);

@@ -1,17 +1,24 @@
 import { hostname } from 'node:os';
-import { join as joinPath, resolve } from 'node:path';
-import { dailyRenewalCommands, quotePowerShell, quoteShellIfNeeded } from '#templates';
+import { join, resolve } from 'node:path';
+import { pathExists } from '#pki';
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../operations/portal/contact.js';
 import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
-import { hasPendingKey, joinAsJob, joinCluster, submitInvitationCode } from '../../../portal/client/join.js';
+import {
+  chooseKitFolder,
+  hasPendingKey,
+  joinAsJob,
+  joinCluster,
+  submitInvitationCode,
+} from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
-import type { EnrolmentOffer, JoinedKit } from '../../../portal/enrolment/enrolment.js';
+import type { EnrolmentOffer } from '../../../portal/enrolment/enrolment.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import { readSecret } from '../../secret-input.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
+import { explainMissingClient, explainRenewal, firstCommands, offerRenewal, testConnection } from './joined.js';
 
 /** Certificates are backdated by this much, to allow for clock skew. */
 const maxClockMinutes = 5;
@@ -28,14 +35,17 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
       'put it in quotes, and copy the whole link, including the part after #',
     );
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
-  const { id, name, cluster, access, days, ticket, at, used, renewable } = await openInvitation(context, given, target);
-  const folder = resolve(given.out ?? name);
+  const offer = await openInvitation(context, given, target);
+  const { id, name, cluster, access, days, ticket, at, used, renewable, lastRequest } = offer;
+  const isGuided = isRunByPerson(context, given);
+  const folder = resolve(given.out ?? (isGuided ? await chooseKitFolder(cluster, name, target) : name));
   if (used === true && !(await hasPendingKey(folder, name)))
     throw new WizardError('not-invited', 'this invitation was used already', {
       hint: 'ask the administrator for a new invitation',
     });
   terminal.say(`you get access to ${cluster} as ${name}:`);
   for (const line of access) terminal.say(`  ${line}`);
+  if (lastRequest !== undefined) terminal.say(lastRequest);
   const minutes = Math.round((context.now().getTime() - Date.parse(at)) / 60_000);
   if (Math.abs(minutes) >= maxClockMinutes)
     terminal.warn(
@@ -43,6 +53,7 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
     );
   const waiting = (fingerprint: string): void =>
     terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
+  const replaces = await pathExists(join(folder, `${name}.crt`));
   const kit = await joinCluster({
     target,
     id,
@@ -54,29 +65,26 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
     waiting,
   });
   await settle(folder);
-  if (given.json === true) terminal.json({ name, cluster, folder, access });
+  if (replaces) terminal.say('replaced your earlier kit');
+  const connected = await testConnection(context, folder, cluster);
+  if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
   else terminal.result(folder);
-  terminal.done(`valid for ${pluralize(days, 'day')}; next:`);
+  const validity = pluralize(days, 'day');
+  const isScheduled = isGuided && renewable !== false && (await offerRenewal(context, folder, validity));
+  terminal.done(`${isScheduled ? 'it renews automatically' : `valid for ${validity}`}; next:`);
   terminal.sayCommands(firstCommands(kit, folder));
-  if (renewable === false)
-    return terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
-  const daily = isWindows
-    ? dailyRenewalCommands.powershell
-    : `sh ${quoteShellIfNeeded(joinPath(folder, 'renew.sh'))} --daily`;
-  terminal.say('to renew it automatically, run this once:');
-  terminal.sayCommands(daily);
+  await explainMissingClient(terminal);
+  if (renewable !== false) explainRenewal(terminal, folder, isScheduled);
+  else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
 }
+
+/** Scripts expect the folder ./NAME and no questions, also if they are started at a terminal. */
+const isRunByPerson = ({ terminal }: Context, { yes, json, codeEnv, codeFd }: Options<'join'>): boolean =>
+  terminal.interactive && terminal.isOnScreen && (yes ?? json ?? codeEnv ?? codeFd) === undefined;
 
 /** Rewrites the paths in the kit's shell settings. Not needed on Windows: PowerShell's settings are relative. */
 async function settle(folder: string): Promise<void> {
   if (!isWindows) await installKitKey(await findKit(folder), undefined);
-}
-
-function firstCommands({ name, example }: JoinedKit, folder: string): string {
-  const settings = isWindows
-    ? `cd ${quotePowerShell(folder)}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`
-    : `. ${quoteShellIfNeeded(joinPath(folder, `${name}.env`))}`;
-  return `${settings}\n${example}`;
 }
 
 const secretInput = (what: string, flag: string, descriptor: string | undefined, variable: string | undefined) => ({

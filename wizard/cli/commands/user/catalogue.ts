@@ -123,7 +123,7 @@ export const userCommands = {
     arguments: { '[kit]': 'folder of the kit, or the file from user add --pack; by default this folder' },
     options: {
       '--key <file>': 'your key from user request; it is copied into the kit',
-      '--out <folder>': 'folder to unpack the kit to; by default ./NAME',
+      '--out <folder>': 'folder to unpack the kit to; by default ./CLUSTER-NAME-ID, in scripts ./NAME',
       '--passphrase-fd <n>': 'read the passphrase of a packed kit from this file descriptor',
       '--passphrase-env <name>': 'read it from this environment variable',
       ...jsonOption,

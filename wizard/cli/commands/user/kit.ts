@@ -5,6 +5,7 @@ import { testKit } from '../../../access/try-kit.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
+import { packedKitFolderName } from '../../../operations/users/kit-name.js';
 import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../text/shown.js';
 import { kitFolder } from '../../../workspace/layout.js';
@@ -60,7 +61,9 @@ async function unpacked({ terminal }: Context, file: string, given: Options<'use
   );
   const { unpackKit } = await import('../../../operations/users/kit-archive.js');
   const { name, files } = await unpackKit(bytes, passphrase, file);
-  const folder = resolveOptionalPath(given.out) ?? resolve(name);
+  // Scripts expect ./NAME.
+  const isTyped = terminal.isOnScreen && (given.passphraseFd ?? given.passphraseEnv) === undefined;
+  const folder = resolve(given.out ?? (isTyped ? packedKitFolderName(name, files[`${name}.env`] ?? '') : name));
   await ensureFolder(folder);
   for (const [file, text] of Object.entries(files))
     await writeNewFile(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { command, withoutCaller } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { readKitPortal } from '../../../portal/client/renew.js';
 import { requestRole } from '../../../portal/client/request-role.js';
@@ -36,4 +37,8 @@ export async function requestRoleCommand(
   terminal.done(`requested the role ${quoteIfNeeded(sent.role)} for ${quoteIfNeeded(sent.name)}${until}`);
   const contact = sent.contact === undefined ? '' : ` (${quoteIfNeeded(sent.contact)})`;
   terminal.say(`once an administrator${contact} has approved it, your kit has the role; it needs no renewal`);
+  terminal.next(
+    'to see the decision',
+    withoutCaller(() => command('user renew', terminal.path(folder))),
+  );
 }

@@ -1,0 +1,61 @@
+// What `quorate join` does once the kit is written.
+
+import { join } from 'node:path';
+import { EtcdClient } from '#cluster';
+import { readClientFiles } from '#pki';
+import { dailyRenewalCommands, etcdctlSources, quotePowerShell, quoteShellIfNeeded } from '#templates';
+import { findSignInProblem } from '../../../access/try-kit.js';
+import { command, withoutCaller } from '../../../errors/hints.js';
+import { findKit } from '../../../operations/users/kit-folder.js';
+import { scheduleRenewal } from '../../../portal/client/schedule.js';
+import type { JoinedKit } from '../../../portal/enrolment/enrolment.js';
+import { findInPath } from '../../../system/find-in-path.js';
+import { confirm } from '../../questions/ask.js';
+import type { Terminal } from '../../terminal.js';
+import type { Context } from '../command.js';
+
+const isWindows = process.platform === 'win32';
+
+/** A failure is only a warning: the kit is complete, and may be meant for another network. */
+export async function testConnection({ terminal, signal }: Context, folder: string, cluster: string): Promise<boolean> {
+  const { name, endpoints, ca, certificate, key } = await findKit(folder);
+  const client = EtcdClient.connect({ endpoints, tls: await readClientFiles({ ca, certificate, key }) });
+  const problem = await findSignInProblem(client, name, signal).finally(() => client.close());
+  if (problem === undefined) terminal.done(`connected to ${cluster} as ${name}`);
+  else {
+    terminal.warn(`the kit is saved, but it could not connect to ${cluster}: ${problem}`);
+    terminal.hint(`to test it again: ${withoutCaller(() => command('user kit', folder))}`);
+  }
+  return problem === undefined;
+}
+
+/** @returns whether renewal is automatic now */
+export async function offerRenewal({ terminal, signal }: Context, folder: string, validity: string): Promise<boolean> {
+  if (!(await confirm(`The certificate is valid for ${validity}. Renew it automatically?`))) return false;
+  const isScheduled = await scheduleRenewal(folder, signal);
+  if (!isScheduled) terminal.warn(`automatic renewal does not work yet, so the kit expires in ${validity}`);
+  return isScheduled;
+}
+
+export function firstCommands({ name, example }: JoinedKit, folder: string): string {
+  const settings = isWindows
+    ? `cd ${quotePowerShell(folder)}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`
+    : `. ${quoteShellIfNeeded(join(folder, `${name}.env`))}`;
+  return `${settings}\n${example}`;
+}
+
+export async function explainMissingClient(terminal: Terminal): Promise<void> {
+  if ((await findInPath(isWindows ? 'etcdctl.exe' : 'etcdctl')) !== undefined) return;
+  const { debian, macos, releases } = etcdctlSources;
+  const packaged = process.platform === 'darwin' ? macos : (await findInPath('apt')) && debian;
+  terminal.say(`etcdctl is not installed; to get it: ${packaged ?? releases}`);
+}
+
+export function explainRenewal(terminal: Terminal, folder: string, isScheduled: boolean): void {
+  const script = `sh ${quoteShellIfNeeded(join(folder, 'renew.sh'))}`;
+  if (!isScheduled) {
+    terminal.say('to renew it automatically, run this once:');
+    terminal.sayCommands(isWindows ? dailyRenewalCommands.powershell : `${script} --daily`);
+  }
+  terminal.say("a service has to reload the certificate after each renewal: see --reload in the kit's README.md");
+}

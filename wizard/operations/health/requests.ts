@@ -1,0 +1,31 @@
+// Access requests and keys that wait for an administrator.
+
+import { openHistoryFile } from '../../access/history/file.js';
+import { readWaitingRequests } from '../../access/records/decisions.js';
+import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
+import { type DoctorFinding, doctorInfoFinding } from '../../doctor/finding.js';
+import type { Plan } from '../../plan/plan.js';
+import { formatTimestamp, pluralize } from '../../text/shown.js';
+
+export interface WaitingRequest {
+  readonly name: string;
+  /** When it expires, in ISO 8601. */
+  readonly ends: string;
+}
+
+/** @throws ClusterError */
+export async function observeWaitingRequests(plan: Plan, dir: string, now: Date): Promise<readonly WaitingRequest[]> {
+  if (!(await hasPortal(plan, dir))) return [];
+  const history = await openHistoryFile(dir).read();
+  const waiting = await withPortalRecords(plan, dir, (records) => readWaitingRequests(records, history, now));
+  return waiting.map(({ name, ends }) => ({ name, ends }));
+}
+
+/** A note rather than a warning, because anonymous clients can send requests. */
+export function requestFindings(waiting: readonly WaitingRequest[]): readonly DoctorFinding[] {
+  const [first] = waiting.toSorted((a, b) => a.ends.localeCompare(b.ends));
+  if (first === undefined) return [];
+  const expiry = `that of ${first.name} expires at ${formatTimestamp(first.ends)} UTC`;
+  const what = `${pluralize(waiting.length, 'request')} waiting for approval; ${expiry}`;
+  return [doctorInfoFinding('requests-waiting', 'the portal', what, [{ command: ['access', 'requests'] }])];
+}

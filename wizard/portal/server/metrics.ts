@@ -1,0 +1,42 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { ClusterError } from '#cluster';
+import { readWaitingRequests } from '../../access/records/decisions.js';
+import type { PortalContext } from '../context.js';
+
+/** Any client may read the metrics, which must not load the store. */
+const cacheMs = 5_000;
+/** A scrape that timed out with the store would report the portal as down. */
+const storeWaitMs = 3_000;
+
+const gauge = (name: string, value: number): string => `# TYPE ${name} gauge\n${name} ${value}\n`;
+
+/** The portal's metrics, in Prometheus' text format. */
+export class PortalMetrics {
+  readonly #context: PortalContext;
+  #latest: { readonly at: number; readonly text: Promise<string> } | undefined;
+
+  constructor(context: PortalContext) {
+    this.#context = context;
+  }
+
+  async render(): Promise<string> {
+    const at = this.#context.now().getTime();
+    if (this.#latest === undefined || Math.abs(at - this.#latest.at) >= cacheMs)
+      this.#latest = { at, text: this.#readFromStore() };
+    const stored = await Promise.race([this.#latest.text, delay(storeWaitMs, '', { ref: false })]);
+    return gauge('process_start_time_seconds', Math.floor(performance.timeOrigin / 1000)) + stored;
+  }
+
+  /** Empty while the store does not respond. */
+  async #readFromStore(): Promise<string> {
+    const context = this.#context;
+    try {
+      const { records } = await context.connection();
+      const waiting = await readWaitingRequests(records, context.history.events, context.now());
+      return gauge('quorate_portal_waiting_requests', waiting.length);
+    } catch (error) {
+      if (error instanceof ClusterError) return '';
+      throw error;
+    }
+  }
+}
