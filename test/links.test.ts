@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
+import { manualPath } from '../wizard/version.js';
 
 const top = fileURLToPath(new URL('../../', import.meta.url));
 const folders = ['docs', 'bench', 'cluster', 'pki', 'templates', 'test', 'wizard'];
@@ -59,4 +60,17 @@ test('the functions that docs/architecture.md follows are where it says', (t) =>
     ({ name, file }) => !new RegExp(`(?<![\\w.])${name}[<(]`).test(readFileSync(join(top, file), 'utf8')),
   );
   t.deepEqual(missing, []);
+});
+
+test('the pages that hints name exist', (t) => {
+  const sources = readdirSync(join(top, 'wizard'), { recursive: true, encoding: 'utf8' }).filter((path) =>
+    path.endsWith('.ts'),
+  );
+  const code = sources.map((path) => readFileSync(join(top, 'wizard', path), 'utf8')).join('');
+  const named = [...code.matchAll(/manualPath\('(.*?)'\)/g)].map(([, page = '']) => manualPath(page));
+  t.true(named.length > 10);
+  t.deepEqual(
+    named.filter((path) => !existsSync(path)),
+    [],
+  );
 });

@@ -51,6 +51,7 @@ export function releaseFiles(platform: Platform): TarEntry[] {
   const bundle = prefixEntryPaths('dist/bundle', listFileEntries(dirname(mainScriptPath))).filter(
     ({ path }) => path !== mainPath,
   );
+  const manual = listFileEntries(join(packageRoot, 'docs')).filter(({ path }) => path.endsWith('.md'));
   return [
     ...platform.files,
     { path: 'bin/quorate', mode: 0o777, target: `../${mainPath}` },
@@ -58,6 +59,7 @@ export function releaseFiles(platform: Platform): TarEntry[] {
     { path: noticesName, mode: 0o777, target: `dist/bundle/${noticesName}` },
     { path: sbomName, mode: 0o644, content: releaseSbom(platform) },
     ...carried.map((path) => ({ path, mode: 0o644, source: join(packageRoot, path) })),
+    ...prefixEntryPaths('docs', manual),
     ...bundle,
   ];
 }

@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { type CustomProfile, profileProblems } from '#pki';
+import { manualPath } from '../version.js';
 import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernetes-schema.js';
 import {
   adminsSchema,
@@ -179,7 +180,12 @@ export const profileSchema = givenProfile.transform((given, context): PlanProfil
   const dialled = given.usages.includes('serverAuth') || given.commonName === 'absent';
   const profile = { ...given, namesRequired: given.namesRequired ?? dialled, days: given.days ?? given.daysMax };
   for (const message of profileProblems(customProfile(profile))) {
-    context.addIssue({ code: 'custom', message, params: { hint: 'docs/plan-file.md shows a profile' }, input: given });
+    context.addIssue({
+      code: 'custom',
+      message,
+      params: { hint: `${manualPath('plan-file')} shows a profile` },
+      input: given,
+    });
   }
   return profile;
 });

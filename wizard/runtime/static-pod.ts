@@ -5,6 +5,7 @@ import { engineFor } from '../engine/engines.js';
 import { usageError } from '../errors/usage.js';
 import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
+import { manualPath } from '../version.js';
 import { memberTree } from '../workspace/layout.js';
 import { commonLayout, type HostLayout, imageVersion } from './host-layout.js';
 import { hostImage } from './host-programs.js';
@@ -74,7 +75,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
         : [
             {
               what: 'no kubelet runs there',
-              hint: 'docs/kubernetes.md shows how to run a standalone kubelet, without an API server',
+              hint: `${manualPath('kubernetes')} shows how to run a standalone kubelet, without an API server`,
             },
           ],
     startLines: [],

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { listFolder, readTextIfPresent } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { asRecord } from '../text/input.js';
+import { manualPath } from '../version.js';
 import { runFolder } from './layout.js';
 import { rethrowWithOwnerHint } from './ownership.js';
 
@@ -43,7 +44,7 @@ async function readJson(path: string): Promise<unknown> {
   try {
     return text === undefined ? undefined : JSON.parse(text);
   } catch (cause) {
-    const hint = 'restore it from a backup of this folder, or delete it; docs/plan-file.md explains what is lost';
+    const hint = `restore it from a backup of this folder, or delete it; ${manualPath('plan-file')} explains what is lost`;
     throw new WizardError('files-refused', `${path} is damaged`, { path, cause, hint });
   }
 }

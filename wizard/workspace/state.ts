@@ -9,6 +9,7 @@ import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { memoizeRecent } from '../execution/cached.js';
 import { parseJson } from '../text/input.js';
+import { manualPath } from '../version.js';
 import { stateFile } from './layout.js';
 import { deleteLegacyFiles, findLegacyFiles, importLegacyFiles } from './legacy-state.js';
 import { withStateLock } from './lock.js';
@@ -32,7 +33,7 @@ async function readSaved(dir: string): Promise<Sections> {
     throw damaged(
       dir,
       'is damaged',
-      'restore it from a backup of this folder; docs/plan-file.md explains what is lost if you delete it',
+      `restore it from a backup of this folder; ${manualPath('plan-file')} explains what is lost if you delete it`,
     );
   if (document.version > formatVersion)
     throw damaged(dir, `has format ${document.version}, and this release reads ${formatVersion}`, 'update quorate');
@@ -92,7 +93,7 @@ export class StateSection<Value> {
     if (value === undefined) return undefined;
     const { success, data } = this.#schema.safeParse(value);
     if (success) return data;
-    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; docs/plan-file.md explains what is lost`;
+    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; ${manualPath('plan-file')} explains what is lost`;
     throw damaged(dir, `is damaged in "${this.#name}"`, hint);
   }
 }

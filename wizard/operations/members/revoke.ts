@@ -6,6 +6,7 @@ import { hostAdminUri } from '../../artifacts/members.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
 import { command } from '../../errors/hints.js';
 import { isFilesOnly, rootUserAndRole } from '../../plan/plan.js';
+import { manualPath } from '../../version.js';
 import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
 import { portalFiles, portalFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -65,6 +66,6 @@ export async function warnOfLostPortalKey(
   const ca = await readCertificate(join(dir, portalFolder(member), portalFiles.authority)).catch(() => undefined);
   if (ca === undefined) return;
   report.warn(
-    `the old host of ${member} has the key of the portal's CA, which can sign in as any user. If you can't wipe it, revoke ${ca.serial} as in docs/security.md`,
+    `the old host of ${member} has the key of the portal's CA, which can sign in as any user. If you can't wipe it, revoke ${ca.serial} as in ${manualPath('security')}`,
   );
 }

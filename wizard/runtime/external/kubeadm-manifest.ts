@@ -8,6 +8,7 @@ import { command } from '../../errors/hints.js';
 import { isIpAddress } from '../../plan/address.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import { escapeInvisible } from '../../text/shown.js';
+import { manualPath } from '../../version.js';
 
 const containerSchema = z.object({
   name: z.string(),
@@ -65,7 +66,7 @@ function hostPathOf({ volumes }: PodSpec, { volumeMounts }: Container, path: str
 
 /** @throws WizardError `host-unfit` if the pod is not this member, or would not use the restored data */
 export function inspectKubeadmManifest(manifest: string, plan: Plan, member: Member): KubeadmPod {
-  const unfit = (what: string, hint = 'install the restored data by hand, as docs/adopting.md describes') =>
+  const unfit = (what: string, hint = `install the restored data by hand, as ${manualPath('adopting')} describes`) =>
     new WizardError('host-unfit', `${member.name}: etcd.yaml ${escapeInvisible(what)}; no member was changed`, {
       hint,
     });

@@ -7,6 +7,7 @@ import { command } from '../../errors/hints.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js';
 import { effectiveSettings, listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
+import { manualPath } from '../../version.js';
 import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
 import type { MemberFinding } from './preflight.js';
@@ -42,7 +43,7 @@ export function checkHost(check: HostCheckInput): readonly Finding[] {
     ...when(
       missingTools.length > 0,
       `these commands are missing: ${missingTools.join(', ')}`,
-      'install them; docs/servers.md lists what a host needs',
+      `install them; ${manualPath('servers')} lists what a host needs`,
     ),
     ...checkRelease(check),
     ...checkVersion(check),
@@ -68,7 +69,7 @@ function checkRelease({ facts, probe, release }: HostCheckInput): Finding[] {
   }
   const { glibcMinor = Number.POSITIVE_INFINITY, libraries } = probe;
   const missing = libraries.length === 0 ? [] : requirements.libraries.filter((name) => !libraries.includes(name));
-  const hint = 'docs/servers.md lists what a host needs';
+  const hint = `${manualPath('servers')} lists what a host needs`;
   return [
     ...when(
       glibcMinor < requirements.glibcMinor,

@@ -5,6 +5,7 @@ import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { valueAt } from '../../text/input.js';
 import { escapeInvisible } from '../../text/shown.js';
+import { manualPath } from '../../version.js';
 import { kubectlCommand } from './kubectl.js';
 
 const newClusterHint =
@@ -31,7 +32,7 @@ export function volumeWarnings(plan: Plan, objects: readonly unknown[]): readonl
   if (!isResized && storageClass === valueAt(claim, 'storageClassName')) return [];
   const orphan = `${kubectlCommand(plan)} delete statefulset/${cluster.name} --cascade=orphan`;
   return [
-    `Kubernetes rejects a change of ${isResized ? 'storage' : 'storageClass'} in a StatefulSet. Before applying it, run ${orphan}; the pods keep running. For existing volumes, see docs/statefulset.md`,
+    `Kubernetes rejects a change of ${isResized ? 'storage' : 'storageClass'} in a StatefulSet. Before applying it, run ${orphan}; the pods keep running. For existing volumes, see ${manualPath('statefulset')}`,
   ];
 }
 

@@ -8,6 +8,7 @@ import { command } from '../../errors/hints.js';
 import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
+import { manualPath } from '../../version.js';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
@@ -99,7 +100,7 @@ function textsOf(plan: Plan): RuntimeTexts {
   return {
     start: apply('DIR'),
     afterMove: undefined,
-    startRestored: `copy these folders into the volumes, as docs/statefulset.md describes, then run ${command('bootstrap')}`,
+    startRestored: `copy these folders into the volumes, as ${manualPath('statefulset')} describes, then run ${command('bootstrap')}`,
     kubectl,
     restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
     reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,

@@ -18,6 +18,7 @@ import {
 } from '../../../portal/enrolment/sign-in/account.js';
 import { OidcProvider } from '../../../portal/enrolment/sign-in/provider.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
+import { manualPath } from '../../../version.js';
 import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -30,7 +31,10 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
   const plan = await readPlan(context);
   const settings = plan.portal?.signIn;
   if (plan.portal === undefined || settings === undefined)
-    throw usageError('the plan has no portal.signIn', 'docs/single-sign-on.md has recipes for the usual providers');
+    throw usageError(
+      'the plan has no portal.signIn',
+      `${manualPath('single-sign-on')} has recipes for the usual providers`,
+    );
   const callback = portalUrl(plan.portal) + callbackPath;
   // The originals may have been deleted after they were copied.
   const read = async (path: string | undefined, copy: string): Promise<string | undefined> => {
@@ -60,7 +64,7 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
   let hint = `check portal.signIn.issuer (${settings.issuer}); a provider with a private CA needs portal.signIn.caFile`;
   try {
     context.terminal.say(`found the provider; scopes: ${(await provider.discover()).scope}`);
-    hint = 'docs/single-sign-on.md lists the settings';
+    hint = `${manualPath('single-sign-on')} lists the settings`;
     context.terminal.say(`this redirect URI has to be registered there: ${callback}`);
     const account = await signIn(context, provider, lines, false);
     await report(

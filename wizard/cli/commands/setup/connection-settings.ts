@@ -10,6 +10,7 @@ import { controlPlaneConfiguration } from '../../../operations/control-plane.js'
 import { type ApplicationName, applicationOf, applications } from '../../../plan/applications.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { currentTransport } from '../../../store/transport.js';
+import { manualPath } from '../../../version.js';
 import { openDirAuthority } from '../../../workspace/authority.js';
 import { issuedFolder, kitFiles, kitFolder } from '../../../workspace/layout.js';
 import { withDirOwnership } from '../../../workspace/ownership.js';
@@ -67,7 +68,7 @@ async function printApplicationSettings({ terminal, dir }: Context, plan: Plan, 
   terminal.say(`PASSWORD is in ${join(dir, kitFiles(user).password)}`);
   if (name === 'patroni')
     terminal.warn(
-      'these settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up (see docs/applications.md)',
+      `these settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up (see ${manualPath('applications')})`,
     );
   if (!(await pathExists(join(dir, gatewayFile(user, '.crt')))))
     terminal.next('create that certificate', command('cert issue', gatewayProfile, gatewayName(user)));
