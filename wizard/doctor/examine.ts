@@ -15,7 +15,6 @@ import { mapConcurrent } from '../execution/concurrent.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { servesKubernetes, withRootClient } from '../store/client.js';
-import { requestStatuses } from '../store/maintenance.js';
 import type { TlsCredentials } from '../store/pages.js';
 import { rootTls } from '../store/versions.js';
 import { withDirLedger } from '../workspace/authority.js';
@@ -42,7 +41,7 @@ import {
   toDoctorFindings,
 } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
-import { hashFindings, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
+import { hashFindings, measureStatuses, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
 import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 import { servedFindings } from './served.js';
 import { unneededCertificateFindings } from './unneeded.js';
@@ -238,7 +237,7 @@ async function examineLive(
   ofAccess: OfAccess,
 ): Promise<DoctorFinding[]> {
   const { seen, found } = await withTimeout(timeoutMs, around.signal, async (late) => {
-    const { responses: seen, failures } = await requestStatuses(client, late);
+    const { responses: seen, failures } = await measureStatuses(client, late);
     around.signal.throwIfAborted();
     // For members of a plan the TLS checks report this.
     const found = [

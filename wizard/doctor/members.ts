@@ -5,6 +5,7 @@ import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { quorumSize } from '../plan/plan.js';
 import type { StatusResults } from '../store/maintenance.js';
+import { requestStatuses } from '../store/maintenance.js';
 import { quoteValue } from '../text/shown.js';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
 
@@ -17,6 +18,20 @@ const lagMax = 5_000;
 const othersMax = 16;
 
 export type MemberStatusResponse = StatusResults['responses'][number];
+
+/** Repeats slow requests: the first also waits for its connection, and for the other checks in this process. */
+export async function measureStatuses(client: EtcdClient, signal: AbortSignal): Promise<StatusResults> {
+  const { responses, failures } = await requestStatuses(client, signal);
+  const repeat = (first: MemberStatusResponse): Promise<MemberStatusResponse> => {
+    const began = performance.now();
+    return client.status(first.endpoint, { signal, timeoutMs: slowMs }).then(
+      () => ({ ...first, tookMs: performance.now() - began }),
+      () => first,
+    );
+  };
+  const measured = await Promise.all(responses.map((each) => (each.tookMs > slowMs ? repeat(each) : each)));
+  return { responses: measured, failures };
+}
 
 /** A rejected request proves that the member is reachable: since etcd 3.5 the status needs a user, or the role root. */
 export const statusFailureFinding = ({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding =>

@@ -100,7 +100,9 @@ export async function readFileEntries(
     const member = plan.members.find((each) => name.startsWith(`${each.name}/`));
     const source = { kind: 'file', name, where: artifact.path, renewedBy: 'upkeep', next } as const;
     const key = artifact.kind === 'key-pair' && { keyPath: artifact.keyPath };
-    return toEntry({ ...source, ...found, ...key, ...(member && { member }) }, now());
+    // On a host, the name of the portal's certificate is its whole path.
+    const title = name.endsWith('/portal/server') && { title: `the ${artifact.title}` };
+    return toEntry({ ...source, ...found, ...key, ...title, ...(member && { member }) }, now());
   };
   if (managed !== undefined)
     return managed.map(({ certificate, standing, ...each }) => {
