@@ -1,0 +1,44 @@
+// Runs programs with their clock some days in the past. Containers share the kernel's clock, which a test must not set.
+
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Server } from './servers.js';
+
+const daySeconds = 86_400;
+
+/** For programs that use the C library, such as Node.js, curl and openssl. */
+export const fakeTimeVariables = (daysAgo: number): Readonly<Record<string, string>> => ({
+  LD_PRELOAD: execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], { encoding: 'utf8' }).trim(),
+  FAKETIME: `-${daysAgo}d`,
+  FAKETIME_DONT_FAKE_MONOTONIC: '1',
+  FAKETIME_DISABLE_SHM: '1',
+  NO_FAKE_STAT: '1',
+});
+
+/** Go's `time.Now` adds this to the kernel's time, because it counts from 1885. */
+const secondsFrom1885To1970 = 2_682_288_000;
+
+/** libfaketime has no effect on Go, so this returns a copy of an amd64 program in which that constant is smaller. */
+export function shiftGoProgram(path: string, daysAgo: number): Buffer {
+  const program = readFileSync(path);
+  const constant = Buffer.alloc(4);
+  constant.writeUInt32LE(secondsFrom1885To1970);
+  const at = program.indexOf(constant);
+  if (at < 0 || at !== program.lastIndexOf(constant)) throw new Error(`can't find the clock in ${path}`);
+  program.writeUInt32LE(secondsFrom1885To1970 - daysAgo * daySeconds, at);
+  return program;
+}
+
+/** Applies to Quorate's units when they next start, and to new SSH sessions. */
+export async function shiftServerClock(server: Server, daysAgo: number): Promise<void> {
+  const variables = daysAgo === 0 ? {} : fakeTimeVariables(daysAgo);
+  const lines = Object.entries(variables).map(([name, value]) => `${name}='${value}'\n`);
+  await writeFile(join(server.disk, 'etc/environment'), lines.join(''));
+  for (const units of ['quorate.service', 'quorate-.service']) {
+    const folder = join(server.disk, `etc/systemd/system/${units}.d`);
+    await mkdir(folder, { recursive: true });
+    await writeFile(join(folder, 'clock.conf'), '[Service]\nEnvironmentFile=/etc/environment\n');
+  }
+}
