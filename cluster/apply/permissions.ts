@@ -175,5 +175,9 @@ export const createWatchAuthorizer = (auth: Auth): WatchAuthorizer => ({
     // Enabling auth does not change the auth revision, so it is added here.
     return 2 * auth.revision + (auth.enabled ? 1 : 0);
   },
-  mayRead: (user, range) => !auth.enabled || (user !== undefined && auth.mayRead(user, range)),
+  mayRead(user, range, passwordHash) {
+    if (!auth.enabled) return true;
+    if (user === undefined || !auth.mayRead(user, range)) return false;
+    return passwordHash === undefined || passwordHash === auth.user(user)?.passwordHash;
+  },
 });

@@ -10,8 +10,11 @@ import { WatcherIndex } from './watcher-index.js';
 export interface WatchAuthorizer {
   /** Changes whenever permissions may have changed. */
   readonly version: number;
-  /** Whether a user may read the whole range; `user` is undefined without authentication. */
-  mayRead(user: string | undefined, range: KeyRange): boolean;
+  /**
+   * Whether a user may read the whole range; `user` is undefined without authentication.
+   * @param passwordHash if given, it has to be the user's present one
+   */
+  mayRead(user: string | undefined, range: KeyRange, passwordHash?: string): boolean;
 }
 
 export interface WatchHubOptions {
@@ -120,7 +123,7 @@ export class WatchHub implements WatchEventSource {
     this.flush();
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers) {
-        if (!grants.mayRead(watcher.user, watcher.range)) watcher.stream.denied(watcher);
+        if (!grants.mayRead(watcher.user, watcher.range, watcher.passwordHash)) watcher.stream.denied(watcher);
       }
     }
   }

@@ -19,6 +19,8 @@ export interface WatchOptions {
   readonly progress: boolean;
   /** The authenticated user, if any. The watch ends when the user may no longer read the range. */
   readonly user: string | undefined;
+  /** Set if the user signed in with a password. The watch also ends when that changes. */
+  readonly passwordHash?: string | undefined;
 }
 
 /** A change and its revision, shared by all watchers that receive it. */
@@ -48,6 +50,7 @@ export class Watcher {
   /** The end of the range (exclusive); undefined for a single key. */
   readonly to: string | undefined;
   readonly user: string | undefined;
+  readonly passwordHash: string | undefined;
   readonly previous: boolean;
   readonly fragments: boolean;
   readonly progress: boolean;
@@ -75,6 +78,7 @@ export class Watcher {
           ? unboundedEnd
           : keyToLatin1(end);
     this.user = watch.user;
+    this.passwordHash = watch.passwordHash;
     this.previous = watch.previous;
     this.fragments = watch.fragments;
     this.progress = watch.progress;

@@ -70,12 +70,14 @@ async function create(
   stream: WatchStream,
 ): Promise<void> {
   if (int64ToNumber(request.startRevision) < 0) return stream.refuse(compactedErrorText);
-  const { permissions, authenticator } = runner.state;
+  const { permissions, authenticator, auth } = runner.state;
   const range = keyRangeOf({ key: request.key?.length ? request.key : firstKey, rangeEnd: request.rangeEnd });
   try {
     await runner.read(context, (caller) => {
       permissions.checkRead(caller, range);
-      const refusal = stream.watch(watchOf(request, range, caller?.user ?? authenticator.certified(context)));
+      const user = caller?.user ?? authenticator.certified(context);
+      const passwordHash = caller && context.token !== undefined ? auth.user(caller.user)?.passwordHash : undefined;
+      const refusal = stream.watch({ ...watchOf(request, range, user), passwordHash });
       if (refusal !== undefined) stream.refuse(refusals[refusal]);
     });
   } catch (error) {
