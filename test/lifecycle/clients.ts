@@ -69,7 +69,7 @@ export class Clients {
     for (const each of this.passwords) if (each.user === user) each.hasEnded = true;
   }
 
-  /** Unlike a revocation, a removal also ends the password. */
+  /** Also ends the password, as a removal and the revocation of a compromised key do. */
   remove(user: string): void {
     this.end(user);
     this.#endPasswords(user);

@@ -40,25 +40,29 @@ function outcomeOf({ code, stderr }: Output): Outcome {
   return wasRejected(stderr) ? 'rejected' : 'unavailable';
 }
 
+export const credentialFlags = ({ ca, certificate, key, endpoints }: Credentials): string[] => [
+  `--endpoints=${endpoints.join(',')}`,
+  `--cacert=${ca}`,
+  `--cert=${certificate}`,
+  `--key=${key}`,
+];
+
 /** Sends one request on a new connection. */
 export async function etcdctl(
   site: Pick<Site, 'onAdminMachine'>,
-  { ca, certificate, key, endpoints, login }: Credentials,
+  credentials: Credentials,
   args: readonly string[],
   timeoutSeconds = 2,
 ): Promise<Response> {
   const flags = [
     '--debug',
-    `--endpoints=${endpoints.join(',')}`,
-    `--cacert=${ca}`,
-    `--cert=${certificate}`,
-    `--key=${key}`,
+    ...credentialFlags(credentials),
     `--dial-timeout=${timeoutSeconds}s`,
     `--command-timeout=${timeoutSeconds}s`,
   ];
   const output = await execute(site.onAdminMachine('etcdctl', ...flags, ...args), {
     ETCDCTL_API: '3',
-    ETCDCTL_USER: login,
+    ETCDCTL_USER: credentials.login,
   });
   return { ...output, outcome: outcomeOf(output) };
 }

@@ -98,7 +98,7 @@ async function checkEnded(world: World, kit: EndedKit): Promise<void> {
   }
 }
 
-/** A password works with any valid certificate, until its user is removed. */
+/** A password works with any valid certificate, until its user is removed or their kit has leaked. */
 async function checkPassword(world: World, { user, password, hasEnded }: Clients['passwords'][number]): Promise<void> {
   // A revoked user gets no new kit, and so does not learn of a new password.
   if (!hasEnded && world.model.users[user]?.revoked) return;

@@ -74,3 +74,9 @@ replay(
   'a user whom 0.1.0 pruned does not return with a restore',
   'included 1 released: prune-user ann; upgrade; restore',
 );
+for (const engine of ['included', 'etcd'])
+  replay(
+    'local',
+    `${engine}: a leaked password stays replaced after a restore`,
+    `${engine} 1: add-user cy writer password; save; revoke cy key-compromise kill@6; restore; renew cy; prune-user cy`,
+  );

@@ -5,6 +5,7 @@ import { checkFootprint, type Footprint, footprintOf } from './footprint.js';
 import { checkAfterFailure, checkContinuously, checkNotRejected, checkState } from './invariants.js';
 import { LocalSite } from './local-site.js';
 import { initialModel } from './model.js';
+import { OpenConnections } from './open-connections.js';
 import { formatStep, operations, type Sequence, type Step } from './sequence.js';
 import type { Site, SiteKind } from './site.js';
 import { allChecks, type Invariant, Violation } from './violation.js';
@@ -40,11 +41,12 @@ async function perform(world: World, { name, args, killAt }: Step, isJudged: boo
   });
 }
 
-async function runStep(world: World, step: Step, before: Footprint | undefined) {
+async function runStep(world: World, step: Step, before: Footprint | undefined, connections: OpenConnections) {
   const operation = operations[step.name];
   world.operator.transcript.push(`\n# ${formatStep(step)}`);
   world.beginStep(operation.next(world.model, step.args), operation.duringOutage === 'may-wait');
   const isJudged = world.model.version !== 'released';
+  if (isJudged) await connections.open();
   await perform(world, step, isJudged).catch(async (error: unknown) => {
     if (!(error instanceof Violation) || isJudged || !(await world.leavePreviousRelease())) throw error;
     world.excused.push('previous-release-failed');
@@ -56,6 +58,7 @@ async function runStep(world: World, step: Step, before: Footprint | undefined) 
   await world.noticeRecovery();
   if (world.model.version === 'released') return undefined;
   await checkState(world);
+  await connections.check();
   const after = await footprintOf(world);
   checkFootprint(before ?? after, after, operation.scope ?? [], world.repaired);
   return after;
@@ -87,13 +90,14 @@ export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Bu
   const world = new World(folder, dir, site, builds, sequence.setup);
   world.checkAfterFailure = () => checkAfterFailure(world);
   const { excused } = world;
+  const connections = new OpenConnections(world);
   let stepsRun = 0;
   try {
     await world.setUp(sequence.setup);
     let footprint = sequence.setup.released ? undefined : await footprintOf(world);
     for (const step of [...sequence.steps, lastStep]) {
       stepsRun += 1;
-      footprint = await runStep(world, step, footprint);
+      footprint = await runStep(world, step, footprint, connections).finally(() => connections.close());
     }
     return { stepsRun, kills: world.operator.kills, excused };
   } catch (error) {

@@ -4,13 +4,15 @@ import { WizardError } from '../errors/errors.js';
 import { pluralize } from '../text/shown.js';
 import { kitFiles } from '../workspace/layout.js';
 import { generatePassword, readPassword } from '../workspace/passwords.js';
+import type { AccessFacts } from './desired/facts.js';
 import type { NewAccessEvent } from './history/events.js';
 import { addPasswordChanges, findPasswordDifferences, type PasswordDifference, updatePasswords } from './passwords.js';
+import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
 import { applyAccess, interruptedRunError } from './reconcile.js';
 import { type AccessPhase, type AccessStep, flattenPhases } from './steps.js';
-import { type AccessSite, readAccessFacts } from './sync.js';
+import { type AccessSite, logEvents, readAccessFacts } from './sync.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
 interface CompareOptions {
@@ -29,6 +31,7 @@ interface CompareOptions {
 }
 
 interface Compared {
+  readonly facts: AccessFacts;
   readonly changes: readonly AccessChange[];
   readonly phases: readonly AccessPhase[];
   readonly passwords: readonly PasswordDifference[];
@@ -38,9 +41,10 @@ interface Compared {
 /** How users, roles, permissions and passwords of a cluster differ from what is declared. @throws WizardError `locked-out` · ClusterError */
 export async function compareAccess(options: CompareOptions): Promise<Compared> {
   const { site, prune, operator } = options;
-  const { changes, phases, decisions } = planAccess(await readAccessFacts(site), prune, operator);
+  const facts = await readAccessFacts(site);
+  const { changes, phases, decisions } = planAccess(facts, prune, operator);
   const passwords = await passwordsOf(options);
-  return { changes: addPasswordChanges(changes, passwords), phases, passwords, decisions };
+  return { facts, changes: addPasswordChanges(changes, passwords), phases, passwords, decisions };
 }
 
 const passwordsOf = ({ site, declared, dir, isOfDir, signal }: CompareOptions) =>
@@ -60,19 +64,23 @@ interface ApplyOptions extends CompareOptions {
  * @returns the number of steps
  * @throws WizardError `plan-differs` if another client changes it at the same time, and like `applyAccess`
  */
-export async function applyDeclaredAccess(options: ApplyOptions, { phases, decisions }: Compared): Promise<number> {
+export async function applyDeclaredAccess(
+  options: ApplyOptions,
+  { facts, phases, decisions }: Compared,
+): Promise<number> {
   const { site, prune, operator, dir, signal } = options;
   const { auth } = site.client;
   const steps = flattenPhases(phases);
   const passwords = await newPasswords(options, steps);
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
-  if (decisions.length > 0) await site.record(decisions);
+  await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
   // Compare again, because users were added.
   const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
   const after = await readAccessFacts(site).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
+  await logEvents(site, after.log, permissionEventsAfter(facts, phases, after.store));
   const { length: left } = flattenPhases(planAccess(after, prune, operator).phases);
   if (left === 0) return steps.length + changed.length;
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;

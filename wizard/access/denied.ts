@@ -45,6 +45,10 @@ function rangeWords({ key, end }: z.infer<typeof rangeSchema>): string {
   return formatKeyInterval(intervalOf({ key: Buffer.from(from), ...(to !== undefined && { end: Buffer.from(to) }) }));
 }
 
+/** Root asks for a user to learn whether one exists. No permission was missing. */
+const isLookup = ({ method, reason = '' }: z.infer<typeof pageSchema>[number]): boolean =>
+  /Auth\/User/.test(method) && reason.includes('user name not found');
+
 /** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
 export async function fetchDeniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
   const files = await adminFiles(dir);
@@ -58,7 +62,7 @@ export async function fetchDeniedRequests(plan: Plan, dir: string, signal: Abort
       const { status, body } = await withTimeout(timeoutMs, signal, (late) => fetchPage(url, tls, late));
       const found = parseJson(pageSchema, body);
       if (found === undefined) throw new Error(status === 404 ? 'its release does not record them' : body.trim());
-      for (const { ranges, ...each } of found)
+      for (const { ranges, ...each } of found.filter((request) => !isLookup(request)))
         requests.push({ ...each, member: member.name, keys: ranges.map(rangeWords) });
     } catch (error) {
       signal.throwIfAborted();

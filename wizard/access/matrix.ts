@@ -1,5 +1,7 @@
 import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } from '#cluster';
 import { rootUserAndRole } from '../plan/plan.js';
+import { formatEndDate } from '../plan/until.js';
+import type { AccessLog } from './history/log.js';
 import { type EffectivePermissions, toEffectivePermissions } from './rights.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 import { formatKeyInterval } from './words.js';
@@ -10,6 +12,8 @@ export type RangeCoverage = 'none' | 'part' | 'all';
 export interface MatrixRow {
   readonly user: string;
   readonly roles: readonly string[];
+  /** The end dates, by role. */
+  readonly until: ReadonlyMap<string, string>;
   readonly rights: EffectivePermissions;
   /** One for each range of the matrix. */
   readonly cells: readonly { readonly read: RangeCoverage; readonly write: RangeCoverage }[];
@@ -21,7 +25,17 @@ export interface AccessMatrix {
   readonly rows: readonly MatrixRow[];
 }
 
-export function buildAccessMatrix(access: UsersAndRoles): AccessMatrix {
+/** `pay until 2027-03-31, reader` */
+export function formatRowRoles({ roles, until }: MatrixRow, quote: (role: string) => string = String): string {
+  const format = (role: string): string => {
+    const end = until.get(role);
+    return end === undefined ? quote(role) : `${quote(role)} until ${formatEndDate(end)}`;
+  };
+  return roles.map(format).join(', ') || 'no role';
+}
+
+/** @param log has the end dates, which the store does not know */
+export function buildAccessMatrix(access: UsersAndRoles, log?: AccessLog): AccessMatrix {
   const granted = [...access.roles.values()].flatMap((permissions) =>
     permissions.flatMap((permission) => toEffectivePermissions([{ ...permission, access: 'readwrite' }]).read),
   );
@@ -31,7 +45,9 @@ export function buildAccessMatrix(access: UsersAndRoles): AccessMatrix {
   const rows = [...access.users].sort().map(([user, roles]) => {
     const rights = effectiveUserPermissions(access, user);
     const cells = ranges.map((range) => ({ read: extent(rights.read, range), write: extent(rights.write, range) }));
-    return { user, roles, rights, cells };
+    const grants = log?.users.get(user)?.open.filter(({ role }) => roles.includes(role)) ?? [];
+    const until = new Map(grants.flatMap((grant) => (grant.until === undefined ? [] : [[grant.role, grant.until]])));
+    return { user, roles, until, rights, cells };
   });
   return { ranges, rows };
 }

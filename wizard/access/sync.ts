@@ -9,11 +9,13 @@ import type { AccessFilter } from './desired/filter.js';
 import { observedEvents } from './desired/observed.js';
 import { rolesOfNamedUsers } from './desired/roles.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
-import { accessLog } from './history/log.js';
+import { type AccessLog, accessLog } from './history/log.js';
 import { type AccessScope, readAccess } from './live.js';
+import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { applyAccess } from './reconcile.js';
 import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
 import type { EncryptedStore } from './records/sealed.js';
+import type { Permission } from './rights.js';
 import { type AccessPhase, planAccessPhases } from './steps.js';
 
 /** What one party knows about access, and where it logs. */
@@ -77,6 +79,34 @@ export async function planAccessChange(site: AccessSite, filter: AccessFilter): 
 }
 
 /**
+ * Changes only these roles, whatever the plan says about them.
+ * @param change gets a role's permissions in the store, and returns its new ones; undefined stands for no role
+ */
+export async function planRoleChange(
+  site: AccessSite,
+  names: readonly string[],
+  change: (held: readonly Permission[] | undefined) => readonly Permission[] | undefined,
+): Promise<AccessChangeSet> {
+  const { facts, revisions } = await read(site, [], () => names);
+  const roles = new Map(facts.store.roles);
+  for (const name of names) {
+    const wanted = change(roles.get(name));
+    if (wanted === undefined) roles.delete(name);
+    else roles.set(name, wanted);
+  }
+  const target = { ...facts.store, roles };
+  const phases = planAccessPhases(facts.store, target);
+  return { facts, revisions, target, phases, decisions: [], records: new Map(), users: [] };
+}
+
+/** @returns the log afterwards */
+export const logEvents = async (
+  site: AccessSite,
+  log: AccessLog,
+  events: readonly NewAccessEvent[],
+): Promise<AccessLog> => (events.length === 0 ? log : accessLog(await site.record(events)));
+
+/**
  * Safe to interrupt. @param passwords of the users who are added
  * @returns the facts afterwards @throws like `applyAccess`
  */
@@ -87,7 +117,7 @@ export async function applyAccessChange(
 ): Promise<AccessFacts> {
   const { client, store, signal } = site;
   const { facts, phases, decisions, target } = change;
-  const log = decisions.length === 0 ? facts.log : accessLog(await site.record(decisions));
+  const decided = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
   const [records, revisions] = [new Map(facts.records), new Map(change.revisions)];
   const write = async (name: string, record: PortalUser | undefined): Promise<void> => {
     // A record that was changed meanwhile may have a new refresh token. It stays behind the log until the next run.
@@ -110,6 +140,7 @@ export async function applyAccessChange(
     signal,
   });
   await mapConcurrent([...change.records], async ([name, record]) => record && write(name, record));
+  const log = await logEvents(site, decided, permissionEventsAfter(facts, phases, target));
   const people = new Map([...(facts.store.people ?? [])].filter(([name]) => !change.records.has(name)));
   return { ...facts, log, store: { ...target, people }, records: facts.records && records };
 }
@@ -142,6 +173,6 @@ export async function syncAccess(
   return {
     change,
     expired,
-    facts: events.length === 0 ? facts : { ...facts, log: accessLog(await site.record(events)) },
+    facts: { ...facts, log: await logEvents(site, facts.log, events) },
   };
 }

@@ -2,7 +2,13 @@
 
 import type { CommanderError } from 'commander';
 import { commandLineOf, type NextStep, renderHint, withCaller } from '../errors/hints.js';
-import { type Attempt, explainArguments, explainCommand, explainOption } from './guesses/explain.js';
+import {
+  type Attempt,
+  explainArguments,
+  explainCommand,
+  explainMissingPrefix,
+  explainOption,
+} from './guesses/explain.js';
 import { findCommand, flagOf } from './guesses/line.js';
 import { nouns } from './guesses/synonyms.js';
 import { isAmbiguous } from './guesses/translate.js';
@@ -52,7 +58,11 @@ export async function explainParseError(usage: Usage, { code, message }: Command
   terminal.say(`usage: ${['quorate', command.name, ...Object.keys(command.arguments ?? {}), '[options]'].join(' ')}`);
   if (option !== undefined) return printHints(usage, await explainOption(usage, command, flagOf(option)));
   const isAboutArguments = ['commander.excessArguments', 'commander.missingArgument'].includes(code);
-  const steps = isAboutArguments ? await explainArguments(usage, command) : [];
+  const lacksPrefix = code === 'commander.optionMissingArgument' && message.includes('<prefixes...>');
+  const steps = [
+    ...(isAboutArguments ? await explainArguments(usage, command) : []),
+    ...(lacksPrefix ? await explainMissingPrefix(usage, command) : []),
+  ];
   if (steps.length > 0) printHints(usage, steps);
   else terminal.hint(`quorate ${command.name} --help lists its options and examples`);
 }

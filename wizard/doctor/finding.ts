@@ -123,6 +123,7 @@ const ownReasons = {
   'recovery-unfinished': 'the cluster may lack members, or clients may read old data',
   'dir-outdated': "this copy lacks another administrator's changes, so commands that change the cluster are refused",
   'users-unplanned': 'their certificates work until they are revoked',
+  'connections-open': 'etcd checks the revocation list only when a connection opens',
   'watches-open': 'etcd checks permissions only when a watch starts',
   'ledger-unread': 'certificates were not compared with the record of those that were issued',
   'version-flawed': 'users can read more than their roles allow',

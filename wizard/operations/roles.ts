@@ -6,18 +6,17 @@ import type { AccessFacts } from '../access/desired/facts.js';
 import { openDirSite } from '../access/dir-site.js';
 import type { NewAccessEvent } from '../access/history/events.js';
 import { readAccess } from '../access/live.js';
-import { applyAccess } from '../access/reconcile.js';
 import {
   arePermissionsEqual,
   coversPermissions,
   type EffectivePermissions,
   fromPlanPermission,
   type Permission,
+  readRolePermissions,
   subtractPermissions,
   toEffectivePermissions,
 } from '../access/rights.js';
-import { type AccessStep, planRoleSteps } from '../access/steps.js';
-import { readAccessFacts } from '../access/sync.js';
+import { applyAccessChange, planRoleChange, readAccessFacts } from '../access/sync.js';
 import { formatPermissions } from '../access/words.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
@@ -30,6 +29,7 @@ import { pluralize, quoteIfNeeded, quoteValue } from '../text/shown.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../workspace/plan-store.js';
 import { applyPlanFiles } from './apply/files.js';
 import { invalidAnswerError, invalidUserError, isUnreachable, type PlanEditOptions } from './users/add.js';
+import { beginHistory } from './users/grants.js';
 
 const timeoutMs = 30_000;
 
@@ -60,9 +60,6 @@ export const changeStoreAsRoot = <Result>(
     });
   });
 
-const takeSteps = ({ auth }: EtcdClient, steps: readonly AccessStep[], signal: AbortSignal): Promise<void> =>
-  applyAccess({ auth, phases: [[steps]], passwordOf: async () => undefined, progress: () => {}, signal });
-
 /** Makes the same change in plan and store, so that other differences between them stay. @returns what the role allows in the store */
 async function changeRole(
   options: PlanEditOptions,
@@ -70,19 +67,19 @@ async function changeRole(
   edit: PlanEdit,
   change: (held: readonly Permission[]) => readonly Permission[],
 ): Promise<EffectivePermissions> {
-  const { dir, signal, session } = options;
+  const { dir, now, signal, session } = options;
   const plan = await editPlan(dir, edit, invalidUserError);
   await applyPlanFiles(session, plan, {
     users: plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name),
   });
   return changeStoreAsRoot(plan, dir, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {
-      const read = async () => (await readAccess(client, late, { users: [], roles: [name] })).roles.get(name);
-      const held = await read();
-      const wanted = held === undefined ? requireRole(plan, name).permissions.map(fromPlanPermission) : change(held);
-      const creation = held === undefined ? [{ does: 'add-role', role: name } as const] : [];
-      await takeSteps(client, [...creation, ...planRoleSteps(name, held ?? [], wanted)], late);
-      return toEffectivePermissions((await read()) ?? []);
+      const job = { plan, dir, now, signal: late };
+      await beginHistory(client, job);
+      const site = await openDirSite(client, { ...job, copies: 'none' });
+      const planned = requireRole(plan, name).permissions.map(fromPlanPermission);
+      await applyAccessChange(site, await planRoleChange(site, [name], (held) => (held ? change(held) : planned)));
+      return readRolePermissions(client, [name], late);
     }),
   );
 }
@@ -263,7 +260,8 @@ export async function removeRole(
   const plan = await editPlan(dir, edit, () => givenByPortal(name));
   await applyPlanFiles(session, plan, { users: [] });
   await changeStoreAsRoot(plan, dir, async (client) => {
-    await (await siteOf(client, signal)).record(removalEvents(facts, name));
-    await takeSteps(client, [{ does: 'delete-role', role: name }], signal);
+    const site = await siteOf(client, signal);
+    const deletion = await planRoleChange(site, [name], () => undefined);
+    await applyAccessChange(site, { ...deletion, decisions: removalEvents(facts, name) });
   });
 }

@@ -1,5 +1,6 @@
 import { dayMs } from '#pki';
 import type { AccessMatrix, MatrixRow, RangeCoverage } from '../access/matrix.js';
+import { formatRowRoles } from '../access/matrix.js';
 import { formatKeyInterval } from '../access/words.js';
 import {
   type DoctorFinding,
@@ -155,8 +156,8 @@ function cell({ read, write }: MatrixRow['cells'][number]): Markup {
   return html`<td class="${kind}">${may.length === 0 ? '–' : may.join(', ')}</td>`;
 }
 
-const rowOf = ({ user, roles, cells }: MatrixRow): Markup =>
-  html`<tr><th scope="row">${user}<small>${roles.join(', ') || 'no role'}</small></th>${cells.map(cell)}</tr>
+const rowOf = (row: MatrixRow): Markup =>
+  html`<tr><th scope="row">${row.user}<small>${formatRowRoles(row)}</small></th>${row.cells.map(cell)}</tr>
 `;
 
 /** A table of users and key ranges. */

@@ -38,7 +38,8 @@ export const certificateOperations = {
     next: (model, [name = '']) => withUser(model, name, { revoked: true }),
     async run({ operator, clients }, [name = '', reason = '']) {
       await operator.complete(['cert', 'revoke', name, '--reason', reason, '--yes']);
-      clients.end(name);
+      if (reason === 'key-compromise') clients.remove(name);
+      else clients.end(name);
     },
   },
 

@@ -90,3 +90,15 @@ test('cert list without a CA fails with a hint', async (t) => {
   t.is(code, 1);
   t.regex(stderr, /^error: there is no CA in .*\/pki\nhint: create it with quorate init/);
 });
+
+test('cert list marks the valid certificates that a renewal has replaced', async (t) => {
+  const { list, cert } = await setting(t);
+  t.notRegex((await cert('list')).stdout, /replaced/);
+  t.is((await cert('renew', 'root')).code, 0);
+  t.is((await cert('renew', 'ci', '--new-key')).code, 0);
+  for (const name of ['root', 'ci']) {
+    const [old, current] = (await list('--user', name)).certificates.sort((a, b) => `${a.at}`.localeCompare(`${b.at}`));
+    t.like(old, { state: 'issued', replacedBy: current?.serial });
+  }
+  t.is((await cert('list')).stdout.match(/issued, replaced/g)?.length, 2);
+});

@@ -18,7 +18,7 @@ function clusterWith(change: Partial<MemberReport> = {}): ClusterHealth {
       certificates: [],
     },
     access: { unknown: 'no response' },
-    openWatches: undefined,
+    openConnections: [],
     servesKubernetesWithoutAuth: false,
     unfinishedRecovery: undefined,
   };

@@ -32,4 +32,6 @@ export const eventColumns = [
   'device',
   'deviceName',
   'reason',
+  'serial',
+  'permissions',
 ] as const;

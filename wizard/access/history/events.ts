@@ -3,6 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
+import { accessTypes } from '../../plan/values.js';
 
 export type EventKind =
   | 'invited'
@@ -17,7 +18,10 @@ export type EventKind =
   | 'expired'
   | 'device-added'
   | 'device-revoked'
+  | 'certificate-revoked'
+  | 'password-replaced'
   | 'removed'
+  | 'role-changed'
   | 'role-removed';
 
 /** What gives a role: the plan, an approved request, a group of single sign-on, or a change made directly in the store. */
@@ -28,7 +32,7 @@ export const eventSchema = z.looseObject({
   id: z.string().regex(/^[\w-]+$/),
   at: z.iso.datetime(),
   kind: z.string(),
-  /** Empty for the removal of a role. */
+  /** Empty for the change or removal of a role. */
   user: z.string(),
   by: z.string(),
   role: z.string().optional(),
@@ -44,6 +48,12 @@ export const eventSchema = z.looseObject({
   sentAt: z.string().optional(),
   /** The issuer and subject of a user of single sign-on. */
   account: z.string().optional(),
+  /** Of a revoked certificate. */
+  serial: z.string().optional(),
+  /** All permissions of a role after a change. Each character of a key is one byte. */
+  ranges: z
+    .array(z.object({ access: z.enum(accessTypes), key: z.string(), end: z.string().exactOptional() }))
+    .optional(),
 });
 
 export type AccessEvent = z.infer<typeof eventSchema>;
@@ -54,7 +64,17 @@ export type AccessHistory = readonly AccessEvent[];
 export interface NewAccessEvent
   extends Pick<
     AccessEvent,
-    'user' | 'by' | 'role' | 'until' | 'device' | 'deviceName' | 'invitation' | 'reason' | 'account' | 'sentAt'
+    | 'user'
+    | 'by'
+    | 'role'
+    | 'until'
+    | 'device'
+    | 'deviceName'
+    | 'invitation'
+    | 'reason'
+    | 'account'
+    | 'sentAt'
+    | 'ranges'
   > {
   readonly kind: EventKind;
   readonly source?: GrantSource;
@@ -78,14 +98,17 @@ export function eventsMissingFrom(history: AccessHistory, events: AccessHistory)
   return events.filter(({ id }) => !known.has(id));
 }
 
-/** Gives each event an id, and a time after the user's earlier events, which may have been recorded with another clock. */
+const subjectOf = ({ kind, user, role }: Pick<AccessEvent, 'kind' | 'user' | 'role'>): string =>
+  kind === 'role-changed' ? `\0${role}` : user;
+
+/** Gives each event an id, and a time after the earlier events of its user or role, which may have been recorded with another clock. */
 export function stampEvents(history: AccessHistory, events: readonly NewAccessEvent[], now: Date): AccessHistory {
-  const latest = new Map(history.map(({ user, at }) => [user, at]));
+  const latest = new Map(history.map((event) => [subjectOf(event), event.at]));
   // The removal of a role follows the grants of all users.
   latest.set('', history.at(-1)?.at ?? '');
   return events.map(({ id = randomBytes(9).toString('base64url'), ...event }) => {
-    const at = new Date(Math.max(now.getTime(), Date.parse(latest.get(event.user) ?? '') + 1 || 0)).toISOString();
-    latest.set(event.user, at);
+    const at = new Date(Math.max(now.getTime(), Date.parse(latest.get(subjectOf(event)) ?? '') + 1 || 0)).toISOString();
+    latest.set(subjectOf(event), at);
     return { id, at, ...event };
   });
 }

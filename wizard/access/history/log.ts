@@ -1,5 +1,7 @@
 // What the history says about each user and role now. Pure.
 
+import { coversIntervals } from '#cluster';
+import { type EffectivePermissions, toEffectivePermissions } from '../rights.js';
 import type { AccessEvent, AccessHistory } from './events.js';
 import { grantsFromHistory, type RoleGrant } from './grants.js';
 
@@ -23,10 +25,19 @@ export interface LoggedUser {
   readonly ended: ReadonlyMap<string, string>;
   /** The grant that ended last among those. */
   readonly lastLost?: RoleGrant;
+  /** When certificates with this name were last revoked. */
+  readonly revokedAt?: string;
+}
+
+export interface LoggedRole {
+  readonly permissions: EffectivePermissions;
+  /** When it last lost read access to a key. */
+  readonly narrowedAt: string | undefined;
 }
 
 export interface AccessLog {
   readonly users: ReadonlyMap<string, LoggedUser>;
+  readonly roles: ReadonlyMap<string, LoggedRole>;
   readonly removedRoles: ReadonlySet<string>;
 }
 
@@ -48,22 +59,42 @@ interface Draft {
   readonly open: RoleGrant[];
   readonly ended: Map<string, string>;
   lastLost?: RoleGrant;
+  revokedAt?: string;
+}
+
+const revokingKinds: readonly string[] = ['certificate-revoked', 'device-revoked', 'removed'];
+
+function roleAfter(before: LoggedRole | undefined, { ranges = [], at }: AccessEvent): LoggedRole {
+  const permissions = toEffectivePermissions(ranges);
+  const isNarrowed = before !== undefined && !coversIntervals(permissions.read, before.permissions.read);
+  return { permissions, narrowedAt: isNarrowed ? at : before?.narrowedAt };
 }
 
 function summarize(history: AccessHistory): AccessLog {
   const [users, removedRoles] = [new Map<string, Draft>(), new Set<string>()];
+  const roles = new Map<string, LoggedRole>();
   for (const event of history) {
     const { kind, role = '' } = event;
+    if (kind === 'role-changed') {
+      roles.set(role, roleAfter(roles.get(role), event));
+      continue;
+    }
     if (kind === 'role-removed') {
       removedRoles.add(role);
       continue;
     }
     if (kind === 'granted') removedRoles.delete(role);
-    const user = users.get(event.user) ?? { claim: undefined, mergedClaim: undefined, open: [], ended: new Map() };
+    const user: Draft = users.get(event.user) ?? {
+      claim: undefined,
+      mergedClaim: undefined,
+      open: [],
+      ended: new Map(),
+    };
     const claim = claimAfter(user.claim, event);
     if (claim?.owner !== 'plan') user.mergedClaim = undefined;
     else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
     user.claim = claim;
+    if (revokingKinds.includes(kind)) user.revokedAt = event.at;
     users.set(event.user, user);
   }
   const grants = grantsFromHistory(history);
@@ -78,7 +109,7 @@ function summarize(history: AccessHistory): AccessLog {
     const user = users.get(name);
     if (user?.ended.has(role) && to > (user.lastLost?.to ?? '')) user.lastLost = grant;
   }
-  return { users, removedRoles };
+  return { users, roles, removedRoles };
 }
 
 const summaries = new WeakMap<AccessHistory, AccessLog>();

@@ -1,11 +1,17 @@
 import { formatEndDate } from '../../plan/until.js';
 import { formatTimestamp } from '../../text/shown.js';
+import { toEffectivePermissions } from '../rights.js';
+import { formatPermissions } from '../words.js';
 import type { AccessEvent, EventKind } from './events.js';
 
 const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
   deviceName === undefined ? device : `${deviceName} (${device})`;
 
 const untilOf = (until: string | undefined): string => (until === undefined ? '' : ` until ${formatEndDate(until)}`);
+
+/** What a role allows after this event; undefined for other events. */
+export const describeRanges = ({ ranges }: AccessEvent): string | undefined =>
+  ranges && (formatPermissions(toEffectivePermissions(ranges)).join(', ') || 'nothing');
 
 const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> = {
   invited: () => 'invited',
@@ -21,6 +27,9 @@ const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> 
   expired: ({ role }) => `role ${role} expired`,
   'device-added': (event) => `added device ${deviceOf(event)}`,
   'device-revoked': (event) => `revoked device ${deviceOf(event)}`,
+  'certificate-revoked': ({ serial }) => `revoked certificate ${serial}`,
+  'password-replaced': () => 'replaced password',
+  'role-changed': (event) => `role ${event.role} allows ${describeRanges(event)}`,
   removed: () => 'removed',
   'role-removed': ({ role }) => `removed role ${role}`,
 };

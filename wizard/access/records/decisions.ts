@@ -15,6 +15,11 @@ export interface DecisionContext {
   record(events: readonly NewAccessEvent[], at: Date): Promise<AccessHistory>;
 }
 
+/** A request that a revoked device has signed may be a thief's. Portals record only the name of that device. */
+const isFromLostDevice = ({ name, at, deviceName, request }: InvitationWithId, revocations: AccessHistory): boolean =>
+  request?.proof === 'kit' &&
+  revocations.some((event) => event.user === name && event.deviceName === deviceName && event.at >= at);
+
 /** Reapplies the decisions in the history to the invitations, since a restore may have undone them in the store. */
 export function applyDecisions(
   invitations: readonly InvitationWithId[],
@@ -24,7 +29,9 @@ export function applyDecisions(
   for (const { kind, invitation } of history)
     if (invitation !== undefined && ['withdrawn', 'rejected', 'approved', 'role-approved'].includes(kind))
       decisions.set(invitation, kind);
+  const lostDevices = history.filter(({ kind }) => kind === 'device-revoked');
   return invitations.flatMap((each) => {
+    if (isFromLostDevice(each, lostDevices)) return [];
     const decision = decisions.get(invitationDigest(each.id));
     if (decision === undefined) return [each];
     if (decision !== 'approved') return [];

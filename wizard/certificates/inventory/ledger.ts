@@ -50,7 +50,7 @@ function isObservedElsewhere(plan: Plan, { profile, subject }: LedgerEntry): boo
 }
 
 /** Whether `current` has replaced `entry`: with the same key, or with one that did not exist before. */
-function isSuccessor(ledgers: readonly Ledger[], current: LedgerEntry, entry: LedgerEntry, now: Date): boolean {
+export function isSuccessor(ledgers: readonly Ledger[], current: LedgerEntry, entry: LedgerEntry, now: Date): boolean {
   const own = findCertificatePem(ledgers, current.serial);
   const hasItsKey = ({ serial }: LedgerEntry): boolean => {
     const pem = findCertificatePem(ledgers, serial);

@@ -8,6 +8,7 @@ import { isAutomatic } from '../../operations/apply/change.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
 import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
+import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
 import { uploadCertificates } from '../../operations/deliveries/certificates.js';
 import { formatNames } from '../../operations/users/reconcile-report.js';
 import type { Plan } from '../../plan/plan.js';
@@ -19,6 +20,7 @@ import { reportError } from '../report.js';
 import { printChanges, printChangeWarnings } from './changes.js';
 import type { Context } from './command.js';
 import { revocationPrompt } from './confirm.js';
+import { offerToCloseConnections } from './open-connections.js';
 import type { Options } from './options.js';
 import { parseReleaseOptions } from './options.js';
 import { readPlan } from './plan-file.js';
@@ -43,6 +45,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   if (planned === undefined || choice === 'files') return writeFiles(context, given, workspace);
 
   const left = await applyChanges(workspace, planned, release);
+  await offerToCloseConnections(context, given, workspace.plan);
   if (given.json === true) terminal.json({ dir, steps: planned.steps.map(stepJson), changes: planned.changes, left });
   if (left.length > 0 && planned.steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
   reportManualSteps(terminal, left);
@@ -99,6 +102,7 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
   // Other pending changes are only reported, so that `apply && deploy` continues.
   if (isPortalOutdated) return exitCodes.pending;
   await uploadCertificates(workspace, workspace.plan);
+  await warnOfOpenConnections(workspace, workspace.plan);
   await reportChangesNotInEffect(workspace);
   return exitCodes.done;
 }

@@ -79,7 +79,7 @@ export const yesOption = { '-y, --yes': 'accept the defaults without asking' };
 
 export const expiryOptions = {
   '--until <date>':
-    'when the access ends: the last day in UTC (2030-01-31), a time with its zone, or a duration (8h, 30d)',
+    'when the roles end: the last day in UTC (2030-01-31), a time with its zone, a duration (8h, 30d), or never',
 };
 
 export const newRoleOptions = {

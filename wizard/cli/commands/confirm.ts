@@ -24,6 +24,6 @@ export async function requireConfirmation(
 export const revocationPrompt =
   (context: Context, given: GlobalOptions) =>
   async (names: readonly string[]): Promise<void> => {
-    const question = `The plan no longer has ${formatNames(names)}. Revoke their certificates? This can't be undone.`;
+    const question = `The plan no longer has ${formatNames(names)}. Remove them, and revoke their certificates? This can't be undone.`;
     if (context.terminal.interactive) await requireConfirmation(context, given, question);
   };

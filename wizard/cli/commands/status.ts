@@ -49,7 +49,12 @@ async function writePage(
   await writeOutput(
     terminal,
     file,
-    statusPage(summary, summary.findings, { matrix: buildAccessMatrix(access), source }, now()),
+    statusPage(
+      summary,
+      summary.findings,
+      { matrix: buildAccessMatrix(access, 'facts' in live ? live.facts.log : undefined), source },
+      now(),
+    ),
     privateMode,
   );
 }

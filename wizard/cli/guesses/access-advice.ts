@@ -40,7 +40,7 @@ export const changePassword: Advice = (situation) => {
   const [name = 'NAME'] = operands;
   const file = join(dir, kitFiles(name).password);
   if (cluster.plan?.access.users.some((user) => user.name === name && user.password))
-    return [step(`write the new password to ${file}, then run`, apply)];
+    return [step(`write the new password to ${file}, or delete that file to have one generated, then run`, apply)];
   return [editPlanStep(situation, `to generate a password into ${file}, set "password: true" for ${name}`)];
 };
 
@@ -117,11 +117,14 @@ export const grantThroughRole: Advice = (situation) => {
   const until = withFlag('--until', typedEndDate(situation));
   const others = situation.values('--role').flatMap((each) => ['--role', each]);
   const password = situation.has('--password') ? ['--password'] : [];
+  const permissions = permissionOptions(situation);
+  if (!users.some((user) => user.name === name))
+    return [
+      step('to add the user with a new role', 'user add', name, ...permissions, ...others, ...until, ...password),
+    ];
   return [
-    step('permissions belong to a role, so create one', 'role add', role, ...permissionOptions(situation)),
-    users.some((user) => user.name === name)
-      ? step('then grant it', 'user grant', name, role, ...until)
-      : step('then add the user', 'user add', name, '--role', role, ...others, ...until, ...password),
+    step('permissions belong to a role, so create one', 'role add', role, ...permissions),
+    step('then grant it', 'user grant', name, role, ...until),
   ];
 };
 

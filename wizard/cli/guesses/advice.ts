@@ -199,11 +199,10 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['user grant --read, user grant --write, user grant --readwrite, user grant --prefix', grantThroughRole],
   ['user revoke --read, user revoke --write, user revoke --readwrite', revokeRole],
   ['extend, user extend, user expire, user renew --expires, user renew --until, user renew --ttl', changeEndDate],
-  ['user add --read-only, user add --readonly', grantThroughRole],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
   ['access revoke, user revoke --role, user revoke --prefix, user disable, user lock', revokeRole],
   ['revoke, user revoke …', revokeAccess],
-  ['user add --read, user add --write, user add --readwrite, user add --prefix, user add --access', grantThroughRole],
+  ['user add --prefix, user add --access', grantThroughRole],
   [
     'user rename',
     ({ operands }) => [

@@ -157,6 +157,10 @@ export async function explainOption(
 export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
   advise(attempt, [`${name} …`], name);
 
+/** For `--read` or the like without a value, as in `--prefix /a/ --read`. */
+export const explainMissingPrefix = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
+  advise(attempt, [`${name} --prefix`], name);
+
 /** For a command that exists, but does not apply to these members. */
 export const adviseInstead = (
   wish: 'stop' | 'restart' | 'destroy',

@@ -13,10 +13,9 @@ import { readDeclaredAccess } from '../../access/ever-declared.js';
 import { addPasswordChanges } from '../../access/passwords.js';
 import type { AccessChange } from '../../access/plan-access.js';
 import { planAccess } from '../../access/plan-access.js';
-import { applyAccess, deleteUser } from '../../access/reconcile.js';
+import { deleteUser } from '../../access/reconcile.js';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
-import type { AccessStep } from '../../access/steps.js';
-import { applyAccessChange, planAccessChange } from '../../access/sync.js';
+import { applyAccessChange, planAccessChange, planRoleChange } from '../../access/sync.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { effectiveRolePermissions } from '../../access/users-and-roles.js';
 import { verifyAccess } from '../../access/verify.js';
@@ -29,11 +28,10 @@ import { withRootClient } from '../../store/client.js';
 import { quoteIfNeeded } from '../../text/shown.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { endCredentials } from '../credentials/end.js';
 import type { LiveMembers } from '../members/live.js';
 import { observeLiveMembers, reachablePlan } from '../members/live.js';
 import { validUserCertificates } from '../users/certificates.js';
-import { userJob } from '../users/reconcile-report.js';
-import { revokeUsers } from '../users/revoke.js';
 import type { Change } from './change.js';
 import { automaticChange, manualChange } from './change.js';
 import type { ChangeList, ListOptions } from './members/phase.js';
@@ -132,18 +130,11 @@ async function removeSurplusAccess(workspace: Workspace, client: EtcdClient): Pr
   // The removal is recorded first, so that it outlasts an interruption and a restore.
   const unrecorded = users.filter((name) => facts.removals?.get(name)?.fromStore !== true);
   if (unrecorded.length > 0) {
-    await revokeUsers(userJob(workspace, plan), unrecorded, true);
+    await endCredentials(workspace, plan, { kind: 'users', names: unrecorded, fromStore: true });
     await deliverChanges(workspace, ['certificates']);
   }
   for (const name of users) await deleteUser(client.auth, name, signal);
-  const steps = roles.map((role): AccessStep => ({ does: 'delete-role', role }));
-  await applyAccess({
-    auth: client.auth,
-    phases: [[steps]],
-    passwordOf: async () => undefined,
-    progress: () => {},
-    signal,
-  });
+  if (roles.length > 0) await applyAccessChange(site, await planRoleChange(site, roles, () => undefined));
 }
 
 /** Gives the store exactly the plan's users and roles, and enables auth where that is safe. Skips a cluster that is down. */

@@ -31,7 +31,7 @@ export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
 export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>> {
   /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
   readonly revoke?: readonly string[];
-  /** Whether a later phase deletes those users from the store. */
+  /** Whether those users are deleted from the store too. */
   readonly deletesUsers?: boolean;
 }
 

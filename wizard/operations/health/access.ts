@@ -3,7 +3,7 @@
 import { accessDriftFindings, authFindings } from '../../doctor/access.js';
 import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
 import { quoteIfNeeded } from '../../text/shown.js';
-import type { OpenWatches } from '../users/open-watches.js';
+import { describeOpenConnections, restartSteps } from '../credentials/connections.js';
 import { type Health, ifReadable } from './health.js';
 
 const maxNames = 10;
@@ -11,13 +11,6 @@ const maxNames = 10;
 function listNames(names: readonly string[]): string {
   const shown = names.slice(0, maxNames).map(quoteIfNeeded).join(', ');
   return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
-}
-
-function openWatchProblem({ users, members }: OpenWatches, isDeployed: boolean): DoctorFinding {
-  const what = `${listNames(users)} lost a role, but etcd keeps serving watches that were open then`;
-  const text = `to close them, restart ${members.join(', ')}`;
-  const step = isDeployed ? { text, command: ['deploy', '--restart'] } : { text };
-  return doctorAdvisoryFinding('watches-open', 'the cluster', what, [step]);
 }
 
 const missingUsersProblem = (names: readonly string[]): DoctorFinding =>
@@ -30,10 +23,13 @@ const missingUsersProblem = (names: readonly string[]): DoctorFinding =>
 
 function storeProblems({ plan, cluster, isDeployed, examination }: Health): DoctorFinding[] {
   if ('error' in cluster || cluster.access === undefined) return [];
-  const { report, access, openWatches } = cluster;
+  const { report, access, openConnections } = cluster;
   const authIsOn = report.members.every(({ authEnabled }) => authEnabled !== false);
   const found = authFindings(authIsOn, plan, cluster.servesKubernetesWithoutAuth);
-  if (openWatches !== undefined) found.push(openWatchProblem(openWatches, isDeployed));
+  for (const [kind, what] of describeOpenConnections(openConnections))
+    found.push(
+      doctorAdvisoryFinding(`${kind}-open`, 'the cluster', what, restartSteps(plan, openConnections, isDeployed)),
+    );
   if ('facts' in access) return [...found, ...accessDriftFindings(access.facts)];
   // The full examination waits longer for users and roles, and reports its own failure.
   if (examination !== undefined) return found;

@@ -6,8 +6,8 @@ import type { Plan } from '../../plan/plan.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import type { PlannedApply } from '../apply/changes.js';
+import type { OpenConnections } from '../credentials/connections.js';
 import type { ServiceStatus } from '../service-findings.js';
-import type { OpenWatches } from '../users/open-watches.js';
 import type { FileDrift } from './files.js';
 import type { StatusReport } from './report.js';
 import type { WaitingRequest } from './requests.js';
@@ -28,7 +28,7 @@ export interface ClusterHealth {
   readonly report: StatusReport;
   /** Undefined unless a member has a leader. */
   readonly access: LiveAccess | undefined;
-  readonly openWatches: OpenWatches | undefined;
+  readonly openConnections: readonly OpenConnections[];
   /** Whether enabling auth could lock out a Kubernetes API server. */
   readonly servesKubernetesWithoutAuth: boolean;
   readonly unfinishedRecovery: string | undefined;

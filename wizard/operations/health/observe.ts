@@ -22,11 +22,11 @@ import { silentReporter } from '../../workspace/session.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { listChanges } from '../apply/changes.js';
+import { findOpenConnections } from '../credentials/connections.js';
 import { findAddedMembers, withoutMembers } from '../members/added.js';
 import { hasMemberTree } from '../members/written.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { observeServices } from '../service-findings.js';
-import { findOpenWatches } from '../users/open-watches.js';
 import { collectClusterStatus } from './collect.js';
 import { observeFiles } from './files.js';
 import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
@@ -121,7 +121,9 @@ async function observeMembers(
   return {
     report,
     access,
-    openWatches: known && (await findOpenWatches(reachable, workspace, known.facts.log)),
+    openConnections: known
+      ? await findOpenConnections(reachable, workspace, { ...known.facts, authIsOn: known.authIsOn })
+      : [],
     servesKubernetesWithoutAuth: known?.authIsOn === false && (await hasKubernetesData(workspace)),
     unfinishedRecovery: await findUnfinishedRecovery(plan, workspace),
     waitingRequests:

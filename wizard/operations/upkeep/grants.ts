@@ -2,6 +2,7 @@ import { withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
 import { withRootClient } from '../../store/client.js';
+import { observeOpenConnections, openConnectionWarnings } from '../credentials/connections.js';
 import { isUnreachable } from '../users/add.js';
 import { updateGrants } from '../users/grants.js';
 import type { UpkeepTask } from './task.js';
@@ -9,13 +10,17 @@ import type { UpkeepTask } from './task.js';
 const timeoutMs = 120_000;
 
 /** Revokes expired grants, and records in the history what was changed directly in the store. */
-export const revokeExpiredGrants: UpkeepTask = async ({ context: { dir, now, signal }, plan, did }) => {
+export const revokeExpiredGrants: UpkeepTask = async ({ context: { dir, now, signal }, plan, did, warn }) => {
   const job = { plan, dir, now: now(), isUnattended: true };
   try {
     const { expired } = await withRootClient(plan, dir, (client) =>
       withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }, { level: 'decisions' })),
     );
     for (const { user, role } of expired) did(`revoked role ${role} from user ${user}: its end date has passed`);
+    if (expired.length === 0) return;
+    const users = expired.map(({ user }) => user);
+    const open = (await observeOpenConnections({ dir, signal }, plan, users)) ?? [];
+    for (const warning of await openConnectionWarnings(plan, dir, open)) warn(warning);
   } catch (error) {
     // Other tasks report a cluster that is down.
     if (

@@ -5,7 +5,7 @@ import { requireIssuable } from '../../certificates/plan-edits.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
-import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
+import { invitedUsersOf, type Plan, type Role, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withRootClient } from '../../store/client.js';
@@ -16,6 +16,7 @@ import type { Session } from '../../workspace/session.js';
 import { applyPlanFiles } from '../apply/files.js';
 import { certificatesOutsideKit } from './certificates.js';
 import { addUserAccess, updateGrants } from './grants.js';
+import { withProposedRole } from './own-role.js';
 import { printRevokedUsers } from './reconcile-report.js';
 import { revokeFormerHolders } from './revoke.js';
 
@@ -47,16 +48,24 @@ export interface AddedUser {
  * Adds users to the plan, creates their client kits, and adds them to the store if the cluster runs. Safe to repeat.
  * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
  */
-export async function addUsers(options: PlanEditOptions, users: NonEmpty<User>): Promise<NonEmpty<AddedUser>> {
+export async function addUsers(
+  options: PlanEditOptions,
+  users: NonEmpty<User>,
+  newRole?: Role,
+): Promise<NonEmpty<AddedUser>> {
   const { dir, signal, session } = options;
   for (const { name } of users) {
     const finding = userNameRule(name);
     if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
     if (name === rootUserAndRole) throw invalidAnswerError('the user root always exists', 'choose another name');
   }
+  const edit: PlanEdit = (text, plan) => {
+    for (const { name } of users) refuseInvitedUser(plan, name);
+    return addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
+  };
   return withLock(dir, { signal }, async () => {
-    await revokeAccessOfReusedNames(options, addUsersEdit(users), users, 'portal');
-    const plan = await editPlan(dir, addUsersEdit(users), invalidUserError);
+    await revokeAccessOfReusedNames(options, edit, users, 'portal');
+    const plan = await editPlan(dir, edit, invalidUserError);
     await applyPlanFiles(session, plan, { users: users.map(({ name }) => name) });
     const [first, ...others] = users;
     const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(plan, first, options)];
@@ -64,6 +73,15 @@ export async function addUsers(options: PlanEditOptions, users: NonEmpty<User>):
     if (added.some(({ store }) => store.reached)) await recordUserGrants(options, plan, users);
     return added;
   });
+}
+
+/** @throws WizardError `answer-refused` */
+function refuseInvitedUser(plan: Plan, name: string): void {
+  if (!invitedUsersOf(plan).some((user) => user.name === name)) return;
+  throw invalidAnswerError(
+    `${name} was invited, and gets client kits from the portal; nothing was changed`,
+    `for another person, choose another name. For another device: ${command('invite', name)}; for another role: ${command('user grant', name, 'ROLE')}`,
+  );
 }
 
 /** Records in the history which roles these users have now. @throws ClusterError */
@@ -133,6 +151,10 @@ export function addUserToPlanText(text: string, plan: Plan, user: User): string 
     if (user.password && !known.password) {
       const hint = `add "password: true" to the entry in the plan, then run ${command('apply')}`;
       throw invalidAnswerError(`the plan already has the user ${user.name}, without a password`, hint);
+    }
+    if (user.longLived && !known.longLived) {
+      const hint = `add "longLived: true" to the entry in the plan, then run ${command('apply')}`;
+      throw invalidAnswerError(`the plan already has the user ${user.name}`, hint);
     }
     if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n'))
       return user.until === undefined ? text : withGrants(text, { ...known, until: user.until });

@@ -14,7 +14,7 @@ export interface UserInPlan {
   readonly plan: Plan;
 }
 
-function signsIn(plan: Plan, { subject, profile }: LedgerEntry): boolean {
+export function authenticatesUser(plan: Plan, { subject, profile }: LedgerEntry): boolean {
   if (profile === 'root' || profile === 'intermediate') return false;
   // The certificates of a member with this name belong to the member.
   if (plan.members.some(({ name }) => name === subject)) return profile === 'client';
@@ -25,7 +25,7 @@ function signsIn(plan: Plan, { subject, profile }: LedgerEntry): boolean {
 
 /** All certificates of the user, including revoked and expired ones. */
 export const certificatesIssuedTo = (ledger: Ledger, { name, plan }: UserInPlan, now: Date): readonly LedgerEntry[] =>
-  [...ledger.select({ now, subject: name })].filter((entry) => signsIn(plan, entry));
+  [...ledger.select({ now, subject: name })].filter((entry) => authenticatesUser(plan, entry));
 
 export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Date): readonly LedgerEntry[] =>
   certificatesIssuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');

@@ -9,6 +9,9 @@ import { type DirSiteOptions, openDirSite } from '../../access/dir-site.js';
 import { publishEndDatesFromDir } from '../../access/end-dates.js';
 import { unknownAuthor } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
+import type { AccessLog } from '../../access/history/log.js';
+import { unloggedPermissions } from '../../access/history/permissions.js';
+import { readAccess } from '../../access/live.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import { type RemovedUser, readRoster } from '../../access/records/roster.js';
 import { formatAccessSteps } from '../../access/step-lines.js';
@@ -16,10 +19,13 @@ import { flattenPhases } from '../../access/steps.js';
 import {
   type AccessChangeSet,
   type AccessOutcome,
+  type AccessSite,
   applyAccessChange,
+  logEvents,
   planAccessChange,
   syncAccess,
 } from '../../access/sync.js';
+import { rootUserAndRole } from '../../plan/plan.js';
 
 export interface GrantsJob extends Omit<DirSiteOptions, 'copies'> {
   readonly now: Date;
@@ -40,11 +46,36 @@ export async function updateGrants(client: EtcdClient, job: GrantsJob, filter: A
   const { facts } =
     hasBegun || filter.users === undefined ? outcome : await syncAccess(site, { level: 'decisions' }, { authorOf });
   await publishEndDatesFromDir(site, plan, dir, facts.log);
+  const isNewCluster = hasBegun && outcome.change.facts.log.users.size === 0;
+  const held =
+    hasBegun && !isNewCluster ? filter.users?.flatMap((name) => facts.store.users.get(name) ?? []) : undefined;
+  await logPermissions(site, facts.log, held, isNewCluster ? authorOf(rootUserAndRole) : unknownAuthor);
   return outcome;
 }
 
+/** Records the permissions that the history lacks. @param among by default all roles */
+async function logPermissions(
+  site: AccessSite,
+  log: AccessLog,
+  among: readonly string[] | undefined,
+  by: string,
+): Promise<void> {
+  const { roles } = await readAccess(site.client, site.signal, { users: [], roles: among });
+  const names = new Set(among ?? [...roles.keys(), ...log.roles.keys()]);
+  await logEvents(
+    site,
+    log,
+    [...names].flatMap((role) => unloggedPermissions(log, role, roles.get(role), by)),
+  );
+}
+
+/** Records the present users and roles if the history has none, so that they are not taken for part of the next change. */
+export async function beginHistory(client: EtcdClient, job: GrantsJob): Promise<void> {
+  if ((await openHistoryFile(job.dir).read()).length === 0) await updateGrants(client, job, { level: 'decisions' });
+}
+
 /**
- * Gives a user of the plan their roles, and none of a removed user of the same name. It logs nothing, so that many users can be added
+ * Gives a user of the plan their roles, and none of a removed user of the same name. It logs no grant, so that many users can be added
  * quickly: call `updateGrants` afterwards.
  * @returns a line for each step
  */

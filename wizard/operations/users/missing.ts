@@ -6,8 +6,10 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
+import { endCredentials } from '../credentials/end.js';
+import { reportWhatStillWorks } from '../credentials/report.js';
 import { formatNames, printRevokedUsers, userJob } from './reconcile-report.js';
-import { recordPlannedUsers, revokeUsersDeletedFromPlan } from './revoke.js';
+import { recordPlannedUsers } from './revoke.js';
 
 const describeMissing = (names: readonly string[]): string =>
   `users are missing from the plan, but still have access: ${formatNames(names)}`;
@@ -33,9 +35,24 @@ export async function updateRoster(
   fromStore = false,
 ): Promise<void> {
   const job = userJob(session, plan);
-  const revoked = await revokeUsersDeletedFromPlan(job, names, fromStore);
+  const missing = (await usersMissingFromPlan(plan, job.dir, job.now)).filter((name) => names.includes(name));
+  if (missing.length > 0) await endMissingUsers(session, plan, missing, fromStore);
   await recordPlannedUsers(job);
-  if (revoked === undefined) return;
-  await printRevokedUsers(session, plan, revoked, 'not in the plan any more');
-  if (!fromStore) session.report.say(`to delete them from the store too: ${command('access apply --prune')}`);
+}
+
+async function endMissingUsers(
+  session: Session,
+  plan: Plan,
+  names: readonly string[],
+  fromStore: boolean,
+): Promise<void> {
+  const { report } = session;
+  const ended = await endCredentials(session, plan, { kind: 'users', names, fromStore });
+  const { store } = ended;
+  await printRevokedUsers(session, plan, ended, 'not in the plan any more');
+  if (store === undefined) report.say(`to delete them from the store too: ${command('access apply --prune')}`);
+  else if ('failure' in store) report.say(`once the cluster responds, ${command('apply')} deletes them from the store`);
+  else if (store.deleted.size > 0)
+    report.say(`deleted from the store: ${formatNames([...store.deleted.keys()].sort())}`);
+  reportWhatStillWorks(session, ended);
 }

@@ -1,31 +1,17 @@
 import { computeDrift, readLiveAccess } from '../../access/drift.js';
-import type { AccessLog } from '../../access/history/log.js';
 import type { AccessChange } from '../../access/plan-access.js';
 import { userFindings } from '../../doctor/access.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { quoteIfNeeded } from '../../text/shown.js';
 import type { Session } from '../../workspace/session.js';
-import { findOpenWatches } from './open-watches.js';
+import { warnOfOpenConnections } from '../credentials/connections.js';
 
 // Passwords are not compared here, because each takes the store 0.1 s.
 
 const maxShown = 10;
 
 const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
-
-async function warnOfPendingRestart(session: Session, plan: Plan, log: AccessLog): Promise<void> {
-  const open = await findOpenWatches(plan, session, log);
-  if (open === undefined) return;
-  const { report, dir } = session;
-  const more = open.users.length > maxShown ? ` and ${open.users.length - maxShown} more` : '';
-  const users = open.users.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
-  const restart = (await runtimeFor(plan).driver.isDeployed(dir)) ? `: ${command('deploy --restart')}` : '';
-  report.warn(
-    `${users} lost a role, but etcd keeps serving watches that were open then. To close them, restart ${open.members.join(', ')}${restart}`,
-  );
-}
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
 export async function printPendingAccess(session: Session, plan: Plan): Promise<void> {
@@ -36,7 +22,7 @@ export async function printPendingAccess(session: Session, plan: Plan): Promise<
   const doubts = userFindings(live.facts);
   for (const { where, what, hint } of doubts.slice(0, maxShown)) report.warn(`${where}: ${what}; ${hint}`);
   if (doubts.length > maxShown) report.say(`  and ${doubts.length - maxShown} more: ${command('doctor')}`);
-  await warnOfPendingRestart(session, plan, live.facts.log);
+  await warnOfOpenConnections(session, plan);
   if (!drift.authIsOn)
     report.warn(`auth is disabled, so permissions have no effect: ${command('bootstrap')} enables it`);
   const pending = drift.changes.filter(isPending);

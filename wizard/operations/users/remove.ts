@@ -1,9 +1,8 @@
 import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
+import { activeGrants } from '../../access/history/grants.js';
 import { approvedUsers } from '../../access/history/log.js';
-import { deleteUser } from '../../access/reconcile.js';
 import { syncPortalRecords } from '../../access/records/administration.js';
-import { deletePortalUserRecord } from '../../access/records/people.js';
 import { readRoster } from '../../access/records/roster.js';
 import { readRolePermissions } from '../../access/rights.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
@@ -14,8 +13,8 @@ import { usageError } from '../../errors/usage.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
-import { restartMembers, resumeRestart } from '../../rollout/deliver.js';
 import { withRootClient } from '../../store/client.js';
+import { didYouMean } from '../../text/nearest.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
@@ -24,10 +23,14 @@ import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-s
 import { moveToRetired } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply/files.js';
+import { closeConnections } from '../credentials/connections.js';
+import { endCredentials } from '../credentials/end.js';
+import { type Credential, isOpenConnection } from '../credentials/list.js';
+import { deleteStoreUsers, type StoreDeletion } from '../credentials/store-users.js';
 import { isUnreachable, type PlanEditOptions } from './add.js';
 import { certificatesIssuedTo } from './certificates.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
-import { deleteRemovalRecord, revokeUsers } from './revoke.js';
+import { deleteRemovalRecord } from './revoke.js';
 import { findMembersAcceptingUser } from './still-admitted.js';
 
 export interface RemoveUserOptions extends PlanEditOptions {
@@ -42,8 +45,7 @@ const timeoutMs = 10_000;
 export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
-  /** Whether the user has used single sign-on, and may do so again. */
-  readonly signedIn: boolean;
+  readonly stillWorks: readonly Credential[];
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
   /** With auth disabled, only the revocation list blocks access. */
@@ -83,7 +85,15 @@ export function requireRemovableName(name: string): void {
 }
 
 /** Without the CA, the user is only removed from the store. */
-const nothingRevoked = { result: [], later: [], listed: undefined, delivered: [], complete: true } as const;
+const nothingRevoked = {
+  result: [],
+  later: [],
+  listed: undefined,
+  delivered: [],
+  complete: true,
+  store: undefined,
+  stillWorks: [],
+} as const;
 
 async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
   const { dir, name, now, passphrases, session, workspace } = options;
@@ -96,25 +106,21 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   const { users, removed } = await readRoster(plan, dir, now);
   const wasRequested = approvedUsers(await openHistoryFile(dir).read()).has(name);
   const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
-  const {
-    result: revoked,
-    later,
-    listed,
-    delivered,
-    complete,
-  } = hasCa ? await revokeUsers(job, [name], true) : nothingRevoked;
-  const {
-    store,
-    signedIn = false,
-    authIsOn = true,
-    leases,
-    unseen,
-    leasesError,
-  } = await removeFromStore(options, plan, wasRequested);
+  const ended = hasCa
+    ? await endCredentials(session, plan, { kind: 'users', names: [name], fromStore: true })
+    : nothingRevoked;
+  const { result: revoked, later, listed, delivered, complete } = ended;
+  const deletion = ended.store ?? (await deleteStoreUsers(session, plan, [name]));
+  const store = storeOutcome(deletion);
+  const authIsOn = 'failure' in deletion || deletion.authIsOn;
+  const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
+  const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(options, plan, roles);
   if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
-  const watchesEnded = workspace.engine.closesRevokedConnections || (mayWatch && (await closeConnections(workspace)));
+  // On servers, a restart needs a separate confirmation.
+  const restarts = mayWatch && workspace.runtime.driver.control === 'processes';
+  const watchesEnded = workspace.engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
   const admittedBy = authIsOn ? [] : await findMembersAcceptingUser(name, plan, dir, options.signal);
   const next = await editPlan(dir, edit);
   const kit = await moveToRetired(dir, kitFolder(name), now);
@@ -124,7 +130,9 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     hasCa && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0);
   if (store === 'not-there' && !isDeclared && !(await wasIssued())) {
     const what = `there is no user ${name} in the plan, the ledger or the store`;
-    throw new WizardError('no-such-user', what, { hint: `${command('user list')} shows all users` });
+    const logged = activeGrants(await openHistoryFile(dir).read()).map(({ user }) => user);
+    const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
+    throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
   }
   return {
     revoked,
@@ -135,7 +143,7 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     authIsOn,
     admittedBy,
     store,
-    signedIn,
+    stillWorks: ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each))),
     watchesEnded,
     leases,
     leasesUnseen: unseen,
@@ -145,50 +153,31 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   };
 }
 
-/** Restarts local members. On servers that needs a separate confirmation. @returns whether it did */
-async function closeConnections(workspace: Workspace): Promise<boolean> {
-  const { dir, runtime } = workspace;
-  if (runtime.driver.control !== 'processes') return false;
-  await resumeRestart(workspace);
-  return (await runtime.driver.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
-}
+type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;
 
-const noLeases: LeaseSearchResult = { leases: [], unseen: 0 };
+const noLeases: LeaseSearch = { leases: [], unseen: 0, leasesError: undefined };
 
-function failedLeaseSearch(error: unknown): LeaseSearchResult & Pick<UserRemoval, 'leasesError'> {
-  if (error instanceof ClusterError) return { ...noLeases, leasesError: error.message };
-  throw error;
-}
-
-type FromStore = Pick<UserRemoval, 'store'> &
-  Partial<Pick<UserRemoval, 'signedIn' | 'authIsOn' | 'leasesError'>> &
-  LeaseSearchResult;
-
-/** Removes the user from the store, which invalidates their tokens. */
-async function removeFromStore(
-  { dir, name, signal }: RemoveUserOptions,
+/** The user is removed even if the leases can't be listed. */
+async function searchLeases(
+  { dir, signal }: RemoveUserOptions,
   plan: Plan,
-  wasRequested: boolean,
-): Promise<FromStore> {
-  const work = async (client: EtcdClient, late: AbortSignal): Promise<FromStore> => {
-    const { enabled: authIsOn } = await client.auth.status({ signal: late });
-    // Delete the record first: without it the portal treats the user as a plan user, and grants no access.
-    const signedIn = (await deletePortalUserRecord(client, name)) && !wasRequested;
-    if (!(await client.auth.userList({ signal: late })).includes(name))
-      return { store: 'not-there', authIsOn, ...noLeases };
-    const roles = await client.auth.userGet(name, { signal: late });
-    const rights = await readRolePermissions(client, roles, late);
-    await deleteUser(client.auth, name, late);
-    // The user is removed even if the leases can't be listed.
-    const found = await findWritableLeases(client, rights, late).catch(failedLeaseSearch);
-    return { store: 'removed', signedIn, authIsOn, ...found };
-  };
+  roles: readonly string[],
+): Promise<LeaseSearch> {
+  const search = async (client: EtcdClient, late: AbortSignal): Promise<LeaseSearch> => ({
+    ...(await findWritableLeases(client, await readRolePermissions(client, roles, late), late)),
+    leasesError: undefined,
+  });
   try {
-    return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => work(client, late)));
+    return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => search(client, late)));
   } catch (error) {
-    if (signal.aborted) throw error;
-    if (error instanceof ClusterError && error.code === 'user-not-found') return { store: 'not-there', ...noLeases };
-    if (isUnreachable(error)) return { store: { unreachable: error.message }, ...noLeases };
-    throw error;
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
+    return { ...noLeases, leasesError: error.message };
   }
+}
+
+/** @throws the failure of a store that responds */
+function storeOutcome(deletion: StoreDeletion): UserRemoval['store'] {
+  if ('deleted' in deletion) return deletion.deleted.size > 0 ? 'removed' : 'not-there';
+  if (isUnreachable(deletion.failure)) return { unreachable: deletion.failure.message };
+  throw deletion.failure;
 }

@@ -33,8 +33,8 @@ type ReportSession = Pick<Session, 'dir' | 'signal' | 'now'>;
 /** What the store has, or why that is unknown. */
 export type ObservedStore = Pick<AccessFacts, 'store' | 'records'> | { readonly unknown: string };
 
-/** Reads from the store as root, or says why it can't. */
-export async function tryReadingStore<Result>(
+/** Sends requests to the store as root, or says why it can't. */
+export async function tryAsRoot<Result>(
   plan: Plan,
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,
   read: (client: EtcdClient, late: AbortSignal) => Promise<Result>,
@@ -52,7 +52,7 @@ export async function tryReadingStore<Result>(
 }
 
 export const observeStore = (plan: Plan, session: ReportSession, scope: AccessScope): Promise<ObservedStore> =>
-  tryReadingStore(plan, session, async (client, late) => {
+  tryAsRoot(plan, session, async (client, late) => {
     const portal = await openPortalStore(client, plan, session.dir);
     const [store, stored] = await Promise.all([
       readAccess(client, late, scope),
@@ -67,7 +67,7 @@ export async function observeUserAccess(
   plan: Plan,
   names: readonly string[],
 ): Promise<AccessOfUsers | undefined> {
-  const found = await tryReadingStore(plan, session, async (client, signal) => {
+  const found = await tryAsRoot(plan, session, async (client, signal) => {
     const site = await openDirSite(client, { plan, dir: session.dir, now: session.now(), signal, copies: 'store' });
     return readResultingAccess(site, names);
   });

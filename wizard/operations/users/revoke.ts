@@ -63,7 +63,7 @@ export async function revokeCertificatesOfRemovedUsers(job: UserJob, view: Porta
 }
 
 /** Revokes every certificate of a device's key, permanently. Safe to repeat. @throws WizardError `busy` · PkiError */
-export async function revokeDevice(job: UserJob, device: Device, reason?: string): Promise<RevokedUsers> {
+export async function revokeDevice(job: UserJob, device: Device, reason?: string): Promise<RevocationResult> {
   const { plan, dir, now } = job;
   const { id, user, name: deviceName, state } = device;
   if (state !== 'revoked')
@@ -72,8 +72,7 @@ export async function revokeDevice(job: UserJob, device: Device, reason?: string
       now,
     );
   const view = await synchronizePortal(plan, dir, now);
-  const revoked = await revokeChosen(job, (ledger) => outlivingRemoval(ledger, view, now));
-  return { ...revoked, names: [user], complete: view.journalRead };
+  return revokeChosen(job, (ledger) => outlivingRemoval(ledger, view, now));
 }
 
 async function recordRemovals(job: UserJob, names: readonly string[], fromStore: boolean): Promise<void> {
@@ -177,13 +176,9 @@ export async function recordPlannedUsers({ plan, dir, now }: UserJob): Promise<v
  * Revokes those of these users whose entries were deleted from the plan. Needs DIR's lock.
  * @returns undefined if there are none
  */
-export async function revokeUsersDeletedFromPlan(
-  job: UserJob,
-  among: readonly string[],
-  fromStore = false,
-): Promise<RevokedUsers | undefined> {
+async function revokeUsersDeletedFromPlan(job: UserJob, among: readonly string[]): Promise<RevokedUsers | undefined> {
   const names = (await usersMissingFromPlan(job.plan, job.dir, job.now)).filter((name) => among.includes(name));
-  return names.length === 0 ? undefined : revokeUsers(job, names, fromStore);
+  return names.length === 0 ? undefined : revokeUsers(job, names, false);
 }
 
 /**

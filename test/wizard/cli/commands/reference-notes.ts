@@ -82,7 +82,7 @@ const notes: Readonly<Record<string, string>> = {
   'cert issue': 'The request (`--csr`) may come from any tool, in PEM or DER.',
   'cert export': 'Formats and their files: [certificates](certificates.md#export-a-certificate).',
   'cert revoke':
-    'Running members of the included store refuse the certificate within a second. If it was interrupted, run it again.',
+    'Running members of the included store refuse the certificate within a second. If it was interrupted, run it again. What else it ends: [end access](revoking.md).',
   'cert renew':
     'Without names it renews what is due, so it can run from cron: [renewal](renewal.md#renew-certificates).',
   'cert rotate-ca':

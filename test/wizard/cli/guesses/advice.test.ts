@@ -97,11 +97,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'credentials ann', /^each user's endpoints(?!.*root)/s],
   ['local', 'user export bea', /tar -czf bea.tar.gz -C DIR\/users bea\)\n/],
   ['local', 'user export bea --format k8s-secret --namespace a', /cert export bea --format k8s-secret --namespace a /],
-  [
-    'local',
-    'user add ann --prefix /a/ --readwrite',
-    /role add ann-role --readwrite \/a\/ .*\n.*user add ann --role ann-role/,
-  ],
+  ['local', 'user add ann --prefix /a/ --readwrite', /user add ann --readwrite \/a\/ /],
   ['local', 'grant bea write /a/', /role add bea-role --write \/a\/ .*\n.*user grant bea bea-role/],
   [
     'local',
@@ -114,8 +110,8 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['none', 'init --name prod --hosts a,b --files-only', /^.*: quorate init a b --name prod --files-only --dir DIR$/],
   [
     'local',
-    'user add ann --readwrite /a/ --read /b/ --read=/c/ --expires 30d',
-    /ann-role --read \/b\/ --read \/c\/ --readwrite \/a\/ .*\n.* --role ann-role --until 30d /,
+    'user add ann --access readwrite --readwrite /a/ --read /b/ --read=/c/ --expires 30d',
+    /user add ann --read \/b\/ --read \/c\/ --readwrite \/a\/ --until 30d /,
   ],
   ['local', 'user extend bea --expires 60d', /user grant bea notes --until 60d /],
   ['local', 'user revoke bea --write /notes/', /role revoke notes --write \/notes\/ /],
@@ -123,7 +119,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'who-can write /a', /access matrix/],
   ['none', 'matrix', /\nto .*: quorate access matrix --help/],
   ['local', 'init prod --hosts a,b', /quorate init a b --name prod --dir NEW_FOLDER --files-only$/],
-  ['local', 'user add ann --read-only', /role add ann-role --read PREFIX /],
+  ['local', 'user add ann --read-only', /user add ann --read PREFIX /],
   ['local', 'export prometheus', /quorate monitoring FOLDER /],
   ['none', 'generate systemd', /quorate init HOST… --files-only --dir DIR$/],
   ['local', 'render', /--files-only --dir NEW_FOLDER$/],

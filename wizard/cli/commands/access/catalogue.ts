@@ -60,12 +60,14 @@ export const accessCommands = {
     options: {
       '--user <name>': 'only this user, also a removed one',
       '--at <date>': 'only this day in UTC (2030-01-31), or this time with its zone',
-      '--events': 'list all events instead, with invitations, requests and devices',
+      '--key <key>': 'who could read or write this key',
+      '--events': 'list all events instead, with permissions, revocations, invitations, requests and devices',
       '--csv': 'print the result as CSV',
       ...jsonOption,
     },
     examples: {
       'quorate access history --at 2030-01-31': 'who had access on that day',
+      'quorate access history --key /pay/rates --at 2030-01-31': 'who could read or write that key on that day',
       'quorate access history --csv > access.csv': 'for an audit',
     },
   }),

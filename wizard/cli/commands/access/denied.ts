@@ -37,6 +37,7 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
       reason.replace(/^.*etcdserver: /, ''),
     ]),
   ]);
+  if (requests.every(({ keys }) => keys.length === 0)) return;
   const access = requests.some(({ method }) => /\/(Put|DeleteRange)$/.test(method)) ? 'readwrite' : 'read';
   terminal.say(`to allow a prefix: ${command('role grant ROLE', `--${access}`, 'PREFIX')}`);
 }

@@ -1,8 +1,10 @@
+import { intervalOf } from '#cluster';
 import { dayMs } from '#pki';
 import { eventColumns, grantColumns, toCsv } from '../../../access/history/csv.js';
 import type { AccessHistory } from '../../../access/history/events.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
-import { describeEvent } from '../../../access/history/words.js';
+import { type KeyAccess, keyAccessFromHistory } from '../../../access/history/permissions.js';
+import { describeEvent, describeRanges } from '../../../access/history/words.js';
 import { synchronizeHistory } from '../../../access/records/synchronize.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -24,6 +26,8 @@ function periodOf({ at }: Options<'access history'>): readonly [start: number, e
 export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<void> {
   const { terminal, dir } = context;
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
+  if (given.key !== undefined && given.events === true) throw usageError('--key and --events exclude each other');
+  if (given.key === '') throw usageError('--key may not be empty');
   const [start, end] = periodOf(given);
   const { history: all, isComplete } = await synchronizeHistory(await readPlan(context), dir);
   if (!isComplete) terminal.warn('neither the cluster nor the portal responds: recent portal events may be missing');
@@ -42,12 +46,45 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
       given,
       own.filter(({ at }) => Date.parse(at) >= start && Date.parse(at) < end),
     );
+  else if (given.key !== undefined)
+    showKeyAccess(
+      context,
+      given,
+      keyAccessFromHistory(all, intervalOf({ key: Buffer.from(given.key) })).filter(
+        (grant) => (given.user ?? grant.user) === grant.user && wasHeldDuring(grant, start, end),
+      ),
+    );
   else
     showGrants(
       context,
       given,
       grantsFromHistory(own).filter((grant) => wasHeldDuring(grant, start, end)),
     );
+}
+
+function formatEnd({ to, until }: Pick<RoleGrant, 'to' | 'until'>): string {
+  if (to !== undefined) return formatTimestamp(to);
+  return until === undefined ? '-' : `due ${formatTimestamp(until)}`;
+}
+
+function showKeyAccess({ terminal }: Context, given: Options<'access history'>, grants: readonly KeyAccess[]): void {
+  if (given.json === true) terminal.json({ grants });
+  else if (given.csv === true) terminal.bytes(toCsv(grants, [...grantColumns, 'access', 'allowedBy']));
+  else
+    terminal.table([
+      ['USER', 'ACCESS', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ALLOWED BY'],
+      ...grants.map((grant) => [
+        quoteIfNeeded(grant.user),
+        grant.access,
+        quoteIfNeeded(grant.role),
+        formatTimestamp(grant.from),
+        formatEnd(grant),
+        grant.grantedBy,
+        grant.allowedBy ?? '-',
+      ]),
+    ]);
+  if (grants.some(({ access }) => access === 'unknown'))
+    terminal.say("the access is unknown for the time before a role's permissions were first recorded");
 }
 
 function showGrants({ terminal }: Context, given: Options<'access history'>, grants: readonly RoleGrant[]): void {
@@ -60,7 +97,7 @@ function showGrants({ terminal }: Context, given: Options<'access history'>, gra
         quoteIfNeeded(user),
         quoteIfNeeded(role),
         formatTimestamp(from),
-        to === undefined ? (until === undefined ? '-' : `due ${formatTimestamp(until)}`) : formatTimestamp(to),
+        formatEnd({ to, until }),
         grantedBy,
         endedBy,
         source,
@@ -68,7 +105,8 @@ function showGrants({ terminal }: Context, given: Options<'access history'>, gra
     ]);
 }
 
-function showEvents({ terminal }: Context, given: Options<'access history'>, events: AccessHistory): void {
+function showEvents({ terminal }: Context, given: Options<'access history'>, history: AccessHistory): void {
+  const events = history.map((event) => ({ ...event, permissions: describeRanges(event) }));
   if (given.json === true) terminal.json({ events });
   else if (given.csv === true) terminal.bytes(toCsv(events, eventColumns));
   else

@@ -1,8 +1,9 @@
 import { intervalOf, keysWithPrefix } from '#cluster';
 import { publicMode } from '#pki';
+import { observeAccess } from '../../../access/dir-site.js';
 import { parseAccessDeclaration, printDeclaration, toAccessDeclaration } from '../../../access/export.js';
 import { readAccess } from '../../../access/live.js';
-import { buildAccessMatrix, explainPermission as explainAccess } from '../../../access/matrix.js';
+import { buildAccessMatrix, explainPermission as explainAccess, formatRowRoles } from '../../../access/matrix.js';
 import { formatPermissions } from '../../../access/words.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
@@ -14,6 +15,7 @@ import { printPlanFinding } from '../../report.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
+import { findPlan } from '../plan-file.js';
 import { withStore } from '../store-connection.js';
 
 /** `quorate access export`: exit code 1 if a part can't be expressed in the file. */
@@ -77,17 +79,23 @@ function unknownUser(user: string, known: readonly string[]): WizardError {
 export async function accessMatrixCommand(context: Context, given: Options<'access matrix'>): Promise<void> {
   const { terminal, signal, now } = context;
   await withStore(context, given, async ({ client, authIsOn }) => {
-    const found = buildAccessMatrix(await readAccess(client, signal));
-    const users = found.rows.map(({ user, roles, rights }) => ({ user, roles, may: formatPermissions(rights) }));
+    const plan = given.endpoints === undefined ? await findPlan(context) : undefined;
+    const facts = plan && (await observeAccess(client, plan, context.dir, signal));
+    const found = buildAccessMatrix(facts?.store ?? (await readAccess(client, signal)), facts?.log);
+    const users = found.rows.map(({ user, roles, until, rights }) => ({
+      user,
+      roles,
+      ...(until.size > 0 && { until: Object.fromEntries(until) }),
+      may: formatPermissions(rights),
+    }));
     if (typeof given.html === 'string') {
       const page = matrixPage(found, `Permissions on ${client.endpoints.join(', ')}`, now());
       await writeOutput(terminal, given.html, page, publicMode);
     } else if (given.json === true) terminal.json({ authIsOn, users });
     else
-      for (const { user, roles, may } of users) {
-        terminal.result(
-          `${terminal.paint('bold', quoteIfNeeded(user))} (${roles.map(quoteIfNeeded).join(', ') || 'no role'})`,
-        );
+      for (const row of found.rows) {
+        const may = formatPermissions(row.rights);
+        terminal.result(`${terminal.paint('bold', quoteIfNeeded(row.user))} (${formatRowRoles(row, quoteIfNeeded)})`);
         for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
       }
     if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');

@@ -12,6 +12,7 @@ import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { warnOfOpenConnections } from '../../../operations/credentials/connections.js';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/users/reconcile-report.js';
 import type { Plan } from '../../../plan/plan.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
@@ -61,6 +62,7 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     if (own !== undefined) await reconcileUsersAndReport(context, own);
     if (given.json === true) terminal.json({ changes, steps });
     terminal.done(`${formatChangeCounts(changes, true)}; verified`);
+    if (own !== undefined) await warnOfOpenConnections(context, own);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
   });
 }

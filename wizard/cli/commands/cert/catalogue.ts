@@ -83,7 +83,7 @@ export const certCommands = {
       ...jsonOption,
     },
     examples: {
-      'quorate cert revoke app --reason key-compromise': 'members on this machine refuse it within a second',
+      'quorate cert revoke app --reason key-compromise': "for a leaked client kit; also replaces the user's password",
       'quorate cert revoke 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D --yes': 'in a script',
     },
     changesDir: true,

@@ -12,8 +12,10 @@ import {
 import { syncPortalRecordsInDir } from '../../../access/records/administration.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import { formatWarnings, type InventoryEntry } from '../../../certificates/inventory/entry.js';
+import { findSuccessors } from '../../../certificates/replaced.js';
 import type { Finding } from '../../../errors/finding.js';
 import { unknownChoiceFinding, usageErrorFromFindings } from '../../../errors/usage.js';
+import type { Plan } from '../../../plan/plan.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import type { TableCell } from '../../terminal.js';
@@ -29,19 +31,30 @@ export async function certListCommand(context: Context, given: Options<'cert lis
   await syncPortalRecordsInDir(context.dir, now);
   const { entries, reservations, more } = await withDirLedgers(context, (ledgers) => readPage(ledgers, listing));
   const unlisted = await findUnlisted(context, given, listing);
+  const successors = await findSuccessors(entries, () => findValidPlan(context), context.dir, now);
   if (given.json === true) {
     const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));
-    const certificates = [...entries.map((entry) => ledgerEntryJson(entry, now)), ...reserved];
+    const issued = entries.map((entry) => ({
+      ...ledgerEntryJson(entry, now),
+      replacedBy: successors.get(entry.serial),
+    }));
+    const certificates = [...issued, ...reserved];
     const notInLedger = unlisted.map((entry) => inventoryEntryJson(entry, now));
     return terminal.json({ page: listing.page, more, certificates, ...(unlisted.length > 0 && { notInLedger }) });
   }
-  const rows = [...entries.map((entry) => entryRow(entry, now)), ...reservations.map(reservationRow)];
+  const rows = [
+    ...entries.map((entry) => entryRow(entry, now, successors.has(entry.serial))),
+    ...reservations.map(reservationRow),
+  ];
   if (rows.length === 0) terminal.say('no matching certificates');
   else if (!terminal.table([headings, ...rows], ['BY', 'ISSUED', 'SERIAL']))
     terminal.say('--verbose also shows serial numbers, and who issued each');
   if (more) terminal.say(`there are more certificates: --page ${listing.page + 1}`);
   for (const line of formatWarnings(unlisted)) terminal.warn(line);
 }
+
+/** The ledger can be listed with an invalid plan, too. */
+const findValidPlan = (context: Context): Promise<Plan | undefined> => findPlan(context).catch(() => undefined);
 
 /** With `--expires-within` as the only filter: the certificates in use that another tool has issued. */
 async function findUnlisted(
@@ -51,8 +64,7 @@ async function findUnlisted(
 ): Promise<readonly InventoryEntry[]> {
   const filter = given.user ?? given.member ?? given.subject ?? given.profile ?? given.state;
   if (endsUntil === undefined || filter !== undefined || page > 1) return [];
-  // The ledger can be listed with an invalid plan, too.
-  const plan = await findPlan(context).catch(() => undefined);
+  const plan = await findValidPlan(context);
   if (plan === undefined) return [];
   const { collectInventory } = await import('../../../certificates/inventory/inventory.js');
   const inventory = await collectInventory(plan, context, { only: 'live' });
@@ -67,11 +79,11 @@ async function findUnlisted(
 
 const headings = ['SERIAL', 'SUBJECT', 'PROFILE', 'STATE', 'LEFT', 'EXPIRES', 'ISSUED', 'BY'];
 
-const entryRow = (entry: LedgerEntry, now: Date): (string | TableCell)[] => [
+const entryRow = (entry: LedgerEntry, now: Date, isReplaced: boolean): (string | TableCell)[] => [
   entry.serial,
   ledgerEntryName(entry),
   entry.profile,
-  certificateStateCell(entry, now),
+  isReplaced ? { text: 'issued, replaced', style: 'dim' } : certificateStateCell(entry, now),
   daysLeftCell(entry, now),
   entry.notAfter.slice(0, 10),
   entry.at.slice(0, 10),

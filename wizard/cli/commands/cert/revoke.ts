@@ -9,7 +9,6 @@ import {
   revocationReasons,
   stateOf,
 } from '#pki';
-import { syncPortalRecords } from '../../../access/records/administration.js';
 import { certificateDeviceId } from '../../../access/records/devices.js';
 import type { IssuedCertificate } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
@@ -21,14 +20,17 @@ import {
   selectLedgerEntries,
   updateCrl,
 } from '../../../certificates/revoking.js';
+import { engineFor } from '../../../engine/engines.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
+import { endCredentials, findLeakedPasswords } from '../../../operations/credentials/end.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
+import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
 import type { Options } from '../options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
@@ -115,7 +117,7 @@ function ofSameDevices(
 }
 
 export async function certRevokeCommand(context: Context, given: Options<'cert revoke'>): Promise<void> {
-  const { terminal, dir, passphrases } = context;
+  const { terminal, dir } = context;
   const now = context.now();
   const reason = parseReason(given);
   const plan = await readPlanOrStandalone(context);
@@ -139,20 +141,32 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
     else terminal.say(`${title(entry)}, expires ${entry.notAfter}`);
   }
   const what = valid.length === 1 ? 'this certificate' : `these ${valid.length} certificates`;
+  const selection = { kind: 'certificates', entries: chosen, reason } as const;
+  const leaked = await findLeakedPasswords(plan, dir, selection);
+  const replacing = leaked.length === 0 ? '' : `, and replace the password of ${leaked.join(', ')}`;
   if (valid.length > 0)
-    await requireConfirmation(context, given, `Revoke ${what}? This can't be undone.`, 'nothing was revoked');
-  const serials = valid.map(({ serial }) => serial);
-  const { result, listed, delivered } = await updateCrl(
-    { dir, passphrases, plan, now },
-    ({ ledger }) => ledger.revoke(serials, reason, now),
-    false,
-  );
-  await syncPortalRecords(plan, dir, now);
+    await requireConfirmation(
+      context,
+      given,
+      `Revoke ${what}${replacing}? This can't be undone.`,
+      'nothing was revoked',
+    );
+  const ended = await endCredentials(context, plan, selection);
+  const { result, listed, delivered } = ended;
+  if (given.json !== true) {
+    for (const serial of result) terminal.result(serial);
+    if (result.length + delivered.length + leaked.length === 0 && listed === undefined) terminal.say('nothing to do');
+    for (const line of await describeCrlDistribution(plan, dir, ended)) terminal.say(line);
+  }
+  const stillWorks = await concludeRevocation(context, given, plan, ended);
+  // Such as the certificate of a member, of the portal's CA, or for the gateway.
+  if (!engineFor(plan).closesRevokedConnections && valid.some(({ subject }) => !ended.names.includes(subject)))
+    terminal.warnOnce(unobservedConnectionsWarning);
   if (given.json === true)
-    return terminal.json({ reason, revoked: result, listed, delivered: delivered.map(({ path }) => path) });
-  for (const serial of result) terminal.result(serial);
-  if (result.length === 0 && listed === undefined && delivered.length === 0) terminal.say('nothing to do');
-  for (const line of await describeCrlDistribution(plan, dir, { listed, delivered })) terminal.say(line);
+    return terminal.json({ reason, revoked: result, listed, delivered: delivered.map(({ path }) => path), stillWorks });
+  for (const { kind, user } of stillWorks)
+    if (kind === 'password' && reason !== 'key-compromise' && reason !== 'superseded')
+      terminal.say(`note: to replace the password too: ${command('cert revoke', user, '--reason', 'key-compromise')}`);
   for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
   for (const entry of spared)
     terminal.say(`note: ${title(entry)}, is for the same key and stays valid: ${command('cert revoke', entry.serial)}`);

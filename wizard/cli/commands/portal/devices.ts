@@ -2,20 +2,19 @@ import { join } from 'node:path';
 import type { Device } from '../../../access/records/devices.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
-import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { endCredentials } from '../../../operations/credentials/end.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
 import { readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
-import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
-import { revokeDevice } from '../../../operations/users/revoke.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
+import { concludeRevocation } from '../open-connections.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
@@ -95,11 +94,12 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
     `Revoke the device ${title(device)}? This can't be undone.`,
     'nothing was revoked',
   );
-  const revoked = await revokeDevice({ ...createPlanEditOptions(context), plan }, device, given.reason);
-  if (!revoked.complete) terminal.warn(portalUnreachableWarning());
-  if (given.json === true) return terminal.json({ user: device.user, device: device.id, revoked: revoked.result });
-  terminal.done(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
-  for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
-  if (!engineFor(plan).closesRevokedConnections)
-    terminal.say('existing connections stay open until the members restart');
+  const ended = await endCredentials(context, plan, { kind: 'device', device, reason: given.reason });
+  if (!ended.complete) terminal.warn(portalUnreachableWarning());
+  if (given.json !== true) {
+    terminal.done(`revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`);
+    for (const line of await describeCrlDistribution(plan, dir, ended)) terminal.say(line);
+  }
+  const stillWorks = await concludeRevocation(context, given, plan, ended);
+  if (given.json === true) terminal.json({ user: device.user, device: device.id, revoked: ended.result, stillWorks });
 }

@@ -18,9 +18,9 @@ import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
 import { rolePresets } from '../../../plan/presets.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import type { Context } from '../command.js';
+import { offerToCloseConnections } from '../open-connections.js';
 import type { Options } from '../options.js';
 import { readPlan, requirePlanFile } from '../plan-file.js';
-import { warnOfOpenWatches } from '../user/grant.js';
 import { parsePrefixOptions } from './permissions.js';
 
 /** @throws WizardError `usage` */
@@ -72,7 +72,7 @@ export async function roleRevokeCommand(context: Context, given: Options<'role r
   const revoked = toEffectivePermissions(roleFrom(given).permissions.map(fromPlanPermission));
   const kept = formatPermissions(subtractPermissions(revoked, subtractPermissions(revoked, allowed)));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
-  warnOfOpenWatches(context, await readPlan(context));
+  await offerToCloseConnections(context, given, await readPlan(context));
 }
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {

@@ -1,6 +1,7 @@
 import { basename, join, resolve } from 'node:path';
-import { isFolder, PkiError, pathExists } from '#pki';
+import { isFolder, PkiError, pathExists, subjectValues } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { type AccessOfUsers, describeRole } from '../../../access/resulting.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import {
@@ -12,34 +13,46 @@ import {
 } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
 import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
+import { proposeRole } from '../../../operations/users/own-role.js';
 import { formatNames } from '../../../operations/users/reconcile-report.js';
-import { rootUserAndRole, type User } from '../../../plan/plan.js';
+import { observeUserAccess } from '../../../operations/users/report.js';
+import { type Role, rootUserAndRole, type User } from '../../../plan/plan.js';
+import { userNameRule } from '../../../plan/rules.js';
 import { kitFiles, kitFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
 import { approvePendingRequest } from '../portal/decisions.js';
-import { explainGrantExpiry, parseUntilOption } from '../until.js';
+import { parsePrefixOptions } from '../role/permissions.js';
+import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
 import { confirmKeyFingerprint } from './agree.js';
+import { printAccess, warnOfKeptRoles } from './resulting-access.js';
 
-function warnOfAuth({ terminal }: Context, { user, store }: AddedUser): void {
-  if (store.reached && !store.authIsOn) terminal.warn(authDisabledWarning(user.name));
+function warnOfExtraAccess(context: Context, { user, store }: AddedUser, access: AccessOfUsers | undefined): void {
+  warnOfKeptRoles(context, access?.of(user.name));
+  if (store.reached && !store.authIsOn) context.terminal.warn(authDisabledWarning(user.name));
 }
 
 export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<void> {
   const { terminal, dir } = context;
-  const roles = await rolesOf(context, given);
+  const newRole = await newRoleOf(context, given);
+  const roles =
+    newRole === undefined ? await rolesOf(context, given, true) : [...new Set([...(given.role ?? []), newRole.name])];
   const names = [...new Set(given.names)];
   const until = parseUntilOption(given, context.now());
   const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
-  const [first, ...more] = names.map((name): User => ({ name, roles, ...ends, password: given.password === true }));
+  const validity = given.longLived === true ? { longLived: true } : {};
+  const [first, ...more] = names.map(
+    (name): User => ({ name, roles, ...ends, ...validity, password: given.password === true }),
+  );
   if (first === undefined) throw usageError('the name of the user is missing');
   await requirePlanFile(context);
   const packs = packsOf(names, given);
   // Checked before anything is changed.
   for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
-  const added = await addUsers(createPlanEditOptions(context), [first, ...more]);
-  for (const each of added) warnOfAuth(context, each);
+  const added = await addUsers(createPlanEditOptions(context), [first, ...more], newRole);
+  const access = added[0].store.reached ? await observeUserAccess(context, added[0].plan, names) : undefined;
+  for (const each of added) warnOfExtraAccess(context, each, access);
   if (until !== undefined) await explainGrantExpiry(context, added[0].plan);
   const passphrases =
     packs.size === 0
@@ -47,11 +60,11 @@ export async function userAddCommand(context: Context, given: Options<'user add'
       : await (await import('../../../operations/users/kit-archive.js')).writePackedKits(dir, packs);
   const isAlone = more.length === 0;
   if (given.json === true) {
-    const users = added.map((each) => ({ ...addedJson(context, each), packed: packs.get(each.user.name) }));
+    const users = added.map((each) => ({ ...addedJson(context, each, access), packed: packs.get(each.user.name) }));
     terminal.json(isAlone ? users[0] : { users });
   } else {
     for (const file of packs.values()) terminal.result(terminal.path(file));
-    for (const each of added) sayAdded(context, each);
+    for (const each of added) sayAdded(context, each, access);
   }
   for (const [name, passphrase] of passphrases)
     terminal.say(`passphrase of ${isAlone ? 'the packed kit' : `${name}.kit`}: ${passphrase}`);
@@ -71,27 +84,43 @@ function packsOf(names: readonly string[], { pack }: Options<'user add'>): Reado
   return new Map(names.map((name) => [name, names.length === 1 ? resolve(pack) : resolve(pack, `${name}.kit`)]));
 }
 
+/** The role for `--read`, `--write` and `--readwrite`. Several users share the one of the first. */
+async function newRoleOf(context: Context, given: Options<'user add'>): Promise<Role | undefined> {
+  const permissions = parsePrefixOptions(given);
+  const [name] = given.names;
+  if (name === undefined || permissions.length === 0) return undefined;
+  return proposeRole(context, await readPlan(context), name, permissions);
+}
+
 /** The roles of a new user. @throws WizardError `usage` without any */
-async function rolesOf(context: Context, { role }: Options<'user add' | 'user approve'>): Promise<readonly string[]> {
+async function rolesOf(
+  context: Context,
+  { role }: Options<'user add' | 'user approve'>,
+  takesPrefix = false,
+): Promise<readonly string[]> {
   const roles = role ?? [];
   if (roles.length > 0) return roles;
   const planned = (await findPlan(context))?.access.roles.map(({ name }) => name) ?? [];
   throw usageError('the user needs a role', [
     { text: `add --role ROLE, with one of ${formatNames([...planned, rootUserAndRole])}` },
-    { text: 'to create another', command: ['role', 'add', 'ROLE', '--read', 'PREFIX'] },
+    takesPrefix
+      ? { text: 'or add --read PREFIX or --readwrite PREFIX, which creates one' }
+      : { text: 'to create another', command: ['role', 'add', 'ROLE', '--read', 'PREFIX'] },
   ]);
 }
 
-const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
+const addedJson = ({ dir }: Context, { user, store, others }: AddedUser, access: AccessOfUsers | undefined) => ({
   name: user.name,
   roles: user.roles,
+  access: access?.of(user.name).roles,
   kit: join(dir, kitFolder(user.name)),
   store: store.reached ? 'done' : 'not reached',
   authIsOn: store.reached ? store.authIsOn : undefined,
   otherCertificates: others.map(({ serial }) => serial),
 });
 
-function sayAdded({ terminal, dir }: Context, { user, plan, store, others }: AddedUser): void {
+function sayAdded(context: Context, { user, plan, store, others }: AddedUser, access: AccessOfUsers | undefined): void {
+  const { terminal, dir } = context;
   terminal.summarize(
     store.reached
       ? `added ${user.name} as ${user.roles.join(', ')}, with this client kit:`
@@ -99,15 +128,30 @@ function sayAdded({ terminal, dir }: Context, { user, plan, store, others }: Add
   );
   terminal.snippet([terminal.path(join(dir, kitFolder(user.name)))]);
   const [until] = Object.values(user.until ?? {});
-  if (until !== undefined) terminal.say(`the access ends ${until}`);
+  if (until !== undefined && access === undefined) terminal.say(`the access lasts ${formatGrantExpiry(until)}`);
   if (user.password) terminal.say(`the generated password is in ${basename(kitFiles(user.name).password)} there`);
   if (store.reached) store.done.forEach(terminal.detail);
   else terminal.say(notInStoreHint(user.name, plan, store.reason));
+  printAccess(context, access?.of(user.name));
+  if (until !== undefined)
+    terminal.say('after that date the certificate stays valid, but without a role it can access no key');
   for (const line of describeCertificatesOutsideKit(user.name, others)) terminal.say(line);
 }
 
 const taken = (path: string): PkiError =>
   new PkiError('file-exists', `${path} already exists`, { path, hint: 'use another file name with --pack' });
+
+function printBeforeApproval(
+  context: Context,
+  present: AccessOfUsers,
+  names: readonly string[],
+  roles: readonly string[],
+  until: string | undefined,
+): void {
+  for (const role of roles)
+    context.terminal.say(`role:        ${describeRole({ role, permissions: present.permissionsOf(role), until })}`);
+  for (const access of names.map(present.of)) if (access.roles.length > 0) printAccess(context, access);
+}
 
 export async function userApproveCommand(context: Context, given: Options<'user approve'>): Promise<void> {
   const { terminal, dir } = context;
@@ -120,13 +164,17 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   const roles = await rolesOf(context, given);
   const csr = await readCsrFile(file);
   for (const line of describeCsr(csr)) terminal.say(line);
+  const names = subjectValues(csr, 'CN').filter((name) => userNameRule(name) === undefined);
+  const present = await observeUserAccess(context, plan, names);
+  if (present !== undefined) printBeforeApproval(context, present, names, roles, until);
   await confirmKeyFingerprint(context, given, csr, roles);
   const approved = await approveRequest({ ...createPlanEditOptions(context), csr, roles, until });
-  warnOfAuth(context, approved);
+  const access = approved.store.reached ? await observeUserAccess(context, approved.plan, names) : undefined;
+  warnOfExtraAccess(context, approved, access);
   if (until !== undefined) await explainGrantExpiry(context, approved.plan);
   const { user, fingerprint, spoken } = approved;
-  if (given.json === true) return terminal.json({ ...addedJson(context, approved), fingerprint, spoken });
-  sayAdded(context, approved);
+  if (given.json === true) return terminal.json({ ...addedJson(context, approved, access), fingerprint, spoken });
+  sayAdded(context, approved, access);
   terminal.say(`issued a certificate for ${user.name}, with the key ${spoken}`);
   const kit = terminal.path(join(dir, kitFolder(user.name)));
   terminal.say(`send the folder ${kit} to the user: it contains everything except their private key`);

@@ -1,4 +1,4 @@
-import { defineCommand, expiryOptions, jsonOption } from '../command.js';
+import { defineCommand, expiryOptions, jsonOption, newRoleOptions } from '../command.js';
 
 // The commands of the group `user`, in the order of its --help.
 
@@ -8,14 +8,17 @@ export const userCommands = {
     arguments: { '<names...>': 'user names' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
+      ...newRoleOptions,
       ...expiryOptions,
       '--password': 'allow password login as well; the password is generated into the client kit',
+      '--long-lived': 'for an application: the certificate lasts as long as the CA',
       '--pack <file>':
         'also write the client kit as one encrypted file, or those of several users into this folder; each passphrase is shown once',
       ...jsonOption,
     },
     examples: {
       'quorate user add ann --role app-writer': 'adds ann to the plan and the store, writes DIR/users/ann',
+      'quorate user add shop --readwrite /shop/': 'also creates the role shop-writer',
       'quorate user add ann bob eve --role app-writer --pack kits':
         'writes kits/ann.kit, kits/bob.kit and kits/eve.kit',
     },
@@ -26,7 +29,7 @@ export const userCommands = {
     arguments: { '<name>': 'user name', '<roles...>': 'roles of the plan, or root' },
     options: { ...expiryOptions, ...jsonOption },
     examples: {
-      'quorate user grant ann app-writer': 'grants the role permanently, removing any end date',
+      'quorate user grant ann app-writer': "if all of ann's roles end, a terminal proposes the same date",
       'quorate user grant ann root --until 2h': 'the portal or quorate upkeep revokes it afterwards',
     },
     changesDir: true,
@@ -54,10 +57,10 @@ export const userCommands = {
     examples: { 'quorate user list --json | jq .users': 'for programs' },
   }),
   'user show': defineCommand({
-    summary: 'show roles, permissions and certificates of a user, and whether the store matches the plan',
+    summary: 'show roles, permissions and credentials of a user, and whether the store matches the plan',
     arguments: { '<name>': 'user name' },
     options: jsonOption,
-    examples: { 'quorate user show ann': 'roles, permissions and certificates of ann' },
+    examples: { 'quorate user show ann': 'what ann can do, and everything that ann can authenticate with' },
   }),
   'user renew': defineCommand({
     summary: 'renew the certificate of a user, for the same key',

@@ -5,6 +5,7 @@ import type { InvitationWithId, IssuedCertificate } from '../../../access/record
 import { readPortalUsers } from '../../../access/records/synchronize.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { namesWithPassword } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
@@ -37,9 +38,10 @@ export async function userListCommand(context: Context, given: Options<'user lis
       .map((each) => [each.name, each]),
   );
   const latest = new Map(view.latest.map((each) => [each.name, each]));
+  const withPassword = await namesWithPassword(plan, context.dir, now);
   const users = await withDirLedger(context, (ledger) => {
     const certificationOf = certifications(ledger, now);
-    return listedUsers(plan, report.users).map((user) => ({
+    return listedUsers(plan, report.users, withPassword).map((user) => ({
       ...user,
       ...certificationOf(user, latest.get(user.name)),
       invitation: invitationOf(invitations.get(user.name), now),
@@ -74,7 +76,11 @@ export interface ListedUser extends UserReport {
 }
 
 /** The users of the plan first, in its order. */
-export function listedUsers(plan: Plan, users: readonly UserReport[]): readonly ListedUser[] {
+export function listedUsers(
+  plan: Plan,
+  users: readonly UserReport[],
+  withPassword: ReadonlySet<string>,
+): readonly ListedUser[] {
   const planned = new Map(usersOf(plan).map((user, index) => [user.name, { ...user, index }]));
   const rank = ({ name }: UserReport): number => planned.get(name)?.index ?? planned.size;
   return users
@@ -93,7 +99,7 @@ export function listedUsers(plan: Plan, users: readonly UserReport[]): readonly 
         roles: held.map(({ role }) => role),
         until: Object.fromEntries(held.flatMap(({ role, until }) => (until === undefined ? [] : [[role, until]]))),
         key,
-        password: line?.password ?? false,
+        password: line?.password ?? (key === 'unknown' && withPassword.has(name)),
         ...user,
       };
     });

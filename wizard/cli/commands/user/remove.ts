@@ -5,6 +5,7 @@ import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
+import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { validUserCertificates } from '../../../operations/users/certificates.js';
@@ -18,6 +19,7 @@ import { withDirLedger } from '../../../workspace/authority.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
+import { offerToCloseConnections } from '../open-connections.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
@@ -47,9 +49,9 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   );
   const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
-  const { admittedBy, complete } = removal;
+  const { admittedBy, complete, stillWorks } = removal;
   if (given.json === true)
-    terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, admittedBy });
+    terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, admittedBy, stillWorks });
   else {
     if (store === 'removed' && admittedBy.length === 0)
       terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
@@ -76,6 +78,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
         : `${deliver} makes members read the list (etcd's --client-crl-file)`;
     terminal.hint(`${list}; or enable auth: ${command('bootstrap')}`);
   }
+  if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, given, removal.plan, [name]);
   if (typeof store === 'string') return;
   const hint = 'start the cluster, then run the same command again to continue';
   throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
@@ -98,12 +101,15 @@ const leasesShown = 20;
 async function lines(
   name: string,
   dir: string,
-  { listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: UserRemoval,
+  { listed, delivered, store, stillWorks, watchesEnded, kit, leases, leasesUnseen, plan }: UserRemoval,
 ): Promise<string[]> {
   return [
     ...(await describeCrlDistribution(plan, dir, { listed, delivered })),
     store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).driver.isManaged(dir)) : '',
-    signedIn
+    stillWorks.some(({ kind }) => kind === 'password')
+      ? `the password of ${name} works until the store is reached`
+      : '',
+    stillWorks.some(({ kind }) => kind === 'sign-in')
       ? `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`
       : '',
     store === 'not-there' ? `the store had no user ${name}` : '',

@@ -4,6 +4,7 @@ import { type PortalView, synchronizePortal } from '../../../access/records/sync
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
 import { command } from '../../../errors/hints.js';
+import { describeCredential, listCredentials, namesWithPassword } from '../../../operations/credentials/list.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -21,8 +22,10 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const view = await synchronizePortal(plan, dir, now);
   const users = [given.name];
   const report = await reportUsers(plan, context, view.history, await observeStore(plan, context, { users }), users);
-  const user = listedUsers(plan, report.users)[0] ?? refuseUnknown(plan, view, given.name);
-  const { name, roles, key, password, failingSince } = user;
+  const user =
+    listedUsers(plan, report.users, await namesWithPassword(plan, dir, now))[0] ??
+    refuseUnknown(plan, view, given.name);
+  const { name, roles, key, failingSince } = user;
   const devices = view.devices.filter((each) => each.user === name);
   const certificates = await withDirLedger({ dir }, (ledger) =>
     [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
@@ -35,7 +38,8 @@ export async function userShowCommand(context: Context, given: Options<'user sho
     effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name),
   );
   const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
-  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, store });
+  const credentials = await listCredentials(context, plan, users, view);
+  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
   terminal.result(
     `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,
   );
@@ -44,16 +48,8 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   else terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
   if (failingSince !== undefined)
     terminal.result(`  the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
-  if (password) terminal.result('  can also sign in with a password');
-  for (const { id, name: device = 'unnamed', state, renewed } of devices)
-    terminal.result(
-      `  device ${quoteIfNeeded(device)} (${id.slice(0, 8)}): ${state}${renewed === undefined ? '' : `, renewed ${renewed}`}`,
-    );
-  // A device has a certificate for each renewal.
-  for (const { serial, state, validUntil } of certificates.filter(
-    (each) => devices.length === 0 || each.state === 'issued',
-  ))
-    terminal.result(`  certificate ${serial}: ${state === 'issued' ? 'valid' : state}, expires ${validUntil}`);
+  if (credentials.length === 0) terminal.result('  no valid credentials');
+  for (const credential of credentials) terminal.result(`  ${describeCredential(credential)}`);
   terminal.result(`  ${storeWords(store, user)}`);
 }
 

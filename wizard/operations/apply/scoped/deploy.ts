@@ -11,6 +11,7 @@ import { adoptedMembers } from '../../../workspace/adoption.js';
 import type { Session } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import { reopenWorkspace } from '../../../workspace/workspace.js';
+import { warnOfOpenConnections } from '../../credentials/connections.js';
 import { printPendingHostChanges } from '../../deliveries/certificates.js';
 import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
 import { deploy } from '../../deploy/deploy.js';
@@ -45,11 +46,13 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployFi
 
 async function writeFiles(
   workspace: Workspace,
-  { dryRun, restore, reviewRevocations }: DeployFileOptions,
+  { dryRun, restore, reviewRevocations, deletesUsers = true }: DeployFileOptions,
 ): Promise<void> {
   const { plan, dir, now } = workspace;
   if (dryRun !== true)
-    await (restore === true ? applyPlanFiles(workspace, plan) : applyWholePlan(workspace, { reviewRevocations }));
+    await (restore === true
+      ? applyPlanFiles(workspace, plan)
+      : applyWholePlan(workspace, { reviewRevocations, deletesUsers }));
   else if ((await computePendingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
       hint: `${command('apply')} writes them`,
@@ -58,7 +61,7 @@ async function writeFiles(
 
 export async function deployPlan(before: Workspace, options: DeployPlanOptions): Promise<void> {
   const { dryRun = false, onlyCertificates = false, replaceCa = false } = options;
-  const workspace = await writeFilesToDeploy(before, options);
+  const workspace = await writeFilesToDeploy(before, { ...options, deletesUsers: !options.keepAccess });
   const { plan, dir, runtime } = workspace;
   if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
   const deployment = await deploy(workspace, options);
@@ -82,6 +85,7 @@ async function conclude(workspace: Workspace, options: DeployPlanOptions, member
     report.say(authStaysOff());
   } else if (options.keepAccess) await printPendingAccess(workspace, plan);
   else await bootstrapAuth(workspace, options.auth);
+  await warnOfOpenConnections(workspace, plan);
   await verifyWrites(plan, { dir, signal, progress: report.progress });
   report.done('verified: a key was written, read and deleted');
   if (names.includes(plan.portal?.member ?? ''))

@@ -24,12 +24,12 @@ import { applyPlanFiles } from '../files.js';
 import { findLockouts } from '../lockouts.js';
 import { findMissingMembers, findRefusedEdits, throwRefusals } from '../refusals.js';
 
-export interface WholePlanOptions extends Pick<FileOptions, 'passwords'> {
+export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
   readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
 }
 
-/** Like `applyPlanFiles`, and revokes the users who are missing from the plan. @throws WizardError `plan-refused` */
+/** Like `applyPlanFiles`, and removes the users who are missing from the plan. @throws WizardError `plan-refused` */
 export async function applyWholePlan(
   workspace: Workspace,
   { reviewRevocations, ...options }: WholePlanOptions,
@@ -44,7 +44,7 @@ export async function applyWholePlan(
     await refuseOldPlan(workspace);
     await reviewRevocations(revoke);
   }
-  return applyPlanFiles(workspace, plan, { ...options, revoke });
+  return applyPlanFiles(workspace, plan, { deletesUsers: true, ...options, revoke });
 }
 
 /** A plan that lacks both users and members of the running cluster is an old revision, and a revocation is permanent. */

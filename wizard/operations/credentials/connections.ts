@@ -1,0 +1,144 @@
+// etcd checks a certificate only when a connection opens, and permissions only when a watch starts. Both outlast a
+// revocation until the member restarts.
+
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { groupByUser } from '../../access/history/grants.js';
+import { accessLog } from '../../access/history/log.js';
+import { readAccess } from '../../access/live.js';
+import { scrapeMetrics } from '../../doctor/metrics.js';
+import { engineFor } from '../../engine/engines.js';
+import type { NextStep } from '../../errors/hints.js';
+import { command, renderHint } from '../../errors/hints.js';
+import { clientUrl, type Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { rootTls } from '../../store/versions.js';
+import { quoteIfNeeded } from '../../text/shown.js';
+import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { tryAsRoot } from '../users/report.js';
+
+/** A process's start time is relative to the boot time, which Linux rounds down to a second. */
+const startTimeErrorSeconds = 1;
+
+/** What a user may still have open. etcd does not report whose connections and watches it has. */
+export interface OpenConnections {
+  /** `connections` can send any request that the user's roles allow. `watches` only receive events. */
+  readonly kind: 'connections' | 'watches';
+  readonly user: string;
+  /** Those that have run since before the revocation. */
+  readonly members: readonly string[];
+}
+
+interface Loss extends Omit<OpenConnections, 'members'> {
+  readonly at: string;
+}
+
+export interface ConnectionFacts extends Pick<AccessFacts, 'log' | 'store'> {
+  readonly authIsOn: boolean;
+}
+
+function findLosses({ log, store, authIsOn }: ConnectionFacts): Loss[] {
+  return [...log.users].flatMap(([user, { lastLost, revokedAt, open }]) => {
+    const narrowed = open.flatMap(({ role, from }) => {
+      const at = log.roles.get(role)?.narrowedAt;
+      return at !== undefined && at > from ? at : [];
+    });
+    const losses: Loss[] = [lastLost?.to ?? [], narrowed].flat().map((at) => ({ kind: 'watches', user, at }));
+    const hasAccess = !authIsOn || (store.users.get(user)?.length ?? 0) > 0;
+    return revokedAt !== undefined && hasAccess ? [{ kind: 'connections', user, at: revokedAt }, ...losses] : losses;
+  });
+}
+
+/** Asks the members when they started, and whether they have watches. Those that do not respond are left out. */
+export async function findOpenConnections(
+  plan: Plan,
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  facts: ConnectionFacts,
+): Promise<readonly OpenConnections[]> {
+  const losses = engineFor(plan).closesRevokedConnections ? [] : findLosses(facts);
+  if (losses.length === 0) return [];
+  const tls = await rootTls(dir);
+  const observed = await Promise.all(
+    plan.members.map(async (member) => {
+      const metrics = await scrapeMetrics(clientUrl(member), tls, signal);
+      if (metrics === undefined) return [];
+      const startedMs = ((metrics.get('process_start_time_seconds') ?? 0) + startTimeErrorSeconds) * 1000;
+      const hasWatches = Boolean(metrics.get('etcd_debugging_mvcc_watcher_total'));
+      return losses
+        .filter(({ kind, at }) => Date.parse(at) > startedMs && (kind === 'connections' || hasWatches))
+        .map((loss) => ({ ...loss, member: member.name }));
+    }),
+  );
+  return [...groupByUser(observed.flat())].map(([user, found]) => ({
+    kind: found.some(({ kind }) => kind === 'connections') ? 'connections' : 'watches',
+    user,
+    members: [...new Set(found.map(({ member }) => member))],
+  }));
+}
+
+const maxNames = 10;
+
+/** One sentence for each kind that occurs. */
+export function describeOpenConnections(
+  open: readonly OpenConnections[],
+): ReadonlyMap<OpenConnections['kind'], string> {
+  const describe = (kind: OpenConnections['kind']): string => {
+    const users = open.filter((each) => each.kind === kind).map(({ user }) => quoteIfNeeded(user));
+    const more = users.length > maxNames ? ` and ${users.length - maxNames} more` : '';
+    const names = users.slice(0, maxNames).join(', ') + more;
+    return kind === 'connections'
+      ? `a certificate of ${names} was revoked, but etcd keeps serving connections that were open then`
+      : `${names} lost a role or a permission, but etcd keeps serving watches that were open then`;
+  };
+  return new Map([...new Set(open.map(({ kind }) => kind))].map((kind) => [kind, describe(kind)]));
+}
+
+export function restartSteps(plan: Plan, open: readonly OpenConnections[], isDeployed: boolean): readonly NextStep[] {
+  const text = `to close them, restart ${[...new Set(open.flatMap(({ members }) => members))].join(', ')}`;
+  if (runtimeFor(plan).driver.control === 'processes')
+    return [{ text, shell: `${command('down')} && ${command('up -d')}` }];
+  return [isDeployed ? { text, command: ['deploy', '--restart'] } : { text: `${text}, one at a time` }];
+}
+
+/** A warning for each kind, with the remedy. */
+export async function openConnectionWarnings(
+  plan: Plan,
+  dir: string,
+  open: readonly OpenConnections[],
+): Promise<readonly string[]> {
+  if (open.length === 0) return [];
+  const remedy = renderHint(restartSteps(plan, open, await runtimeFor(plan).driver.isDeployed(dir)));
+  return [...describeOpenConnections(open).values()].map((what) => `${what}; ${remedy}`);
+}
+
+/** Restarts the members that Quorate manages, one at a time. @returns whether all were restarted */
+export async function closeConnections(workspace: Workspace): Promise<boolean> {
+  const { dir, runtime } = workspace;
+  const { restartMembers, resumeRestart } = await import('../../rollout/deliver.js');
+  await resumeRestart(workspace);
+  return (await runtime.driver.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
+}
+
+/** Like `findOpenConnections`, and reads the facts. @returns undefined if the store can't be read */
+export async function observeOpenConnections(
+  session: Pick<Session, 'dir' | 'signal'>,
+  plan: Plan,
+  among?: readonly string[],
+): Promise<readonly OpenConnections[] | undefined> {
+  if (engineFor(plan).closesRevokedConnections) return [];
+  const whole = accessLog(await openHistoryFile(session.dir).read());
+  const log = { ...whole, users: new Map([...whole.users].filter(([name]) => among?.includes(name) ?? true)) };
+  const users = [...log.users].flatMap(([name, { revokedAt }]) => (revokedAt === undefined ? [] : name));
+  const facts = await tryAsRoot(plan, session, async (client, signal) => ({
+    log,
+    store: await readAccess(client, signal, { users, roles: [] }),
+    authIsOn: (await client.auth.status({ signal })).enabled,
+  }));
+  return 'unknown' in facts ? undefined : findOpenConnections(plan, session, facts);
+}
+
+export async function warnOfOpenConnections(session: Session, plan: Plan): Promise<void> {
+  const open = (await observeOpenConnections(session, plan)) ?? [];
+  for (const warning of await openConnectionWarnings(plan, session.dir, open)) session.report.warnOnce(warning);
+}

@@ -1,0 +1,145 @@
+// The one routine that ends credentials. Commands choose a selection, and report what still works.
+
+import { join } from 'node:path';
+import { currentUsername, type LedgerEntry, pathExists, type RevocationReason } from '#pki';
+import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { accessLog } from '../../access/history/log.js';
+import type { Device } from '../../access/records/devices.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
+import { type RevocationResult, updateCrl } from '../../certificates/revoking.js';
+import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
+import { kitFiles } from '../../workspace/layout.js';
+import { withLock } from '../../workspace/lock.js';
+import type { Session } from '../../workspace/session.js';
+import { authenticatesUser } from '../users/certificates.js';
+import { beginHistory } from '../users/grants.js';
+import { userJob } from '../users/reconcile-report.js';
+import { tryAsRoot } from '../users/report.js';
+import { type RevokedUsers, revokeDevice, revokeUsers, type UserJob } from '../users/revoke.js';
+import { type Credential, listCredentials } from './list.js';
+import { type ReplacedPassword, replacePassword } from './password.js';
+import { deleteStoreUsers, type StoreDeletion } from './store-users.js';
+
+export interface CertificateSelection {
+  readonly kind: 'certificates';
+  /** May include revoked ones, so that a repeated command completes an interrupted one. */
+  readonly entries: readonly LedgerEntry[];
+  readonly reason: RevocationReason;
+}
+
+export type CredentialSelection =
+  | CertificateSelection
+  | { readonly kind: 'device'; readonly device: Device; readonly reason: string | undefined }
+  | { readonly kind: 'users'; readonly names: readonly string[]; readonly fromStore: boolean };
+
+export interface EndedCredentials extends RevokedUsers {
+  readonly passwords: readonly ReplacedPassword[];
+  /** Undefined unless the selection deletes users. */
+  readonly store: StoreDeletion | undefined;
+  /** What these users still have, apart from new passwords. */
+  readonly stillWorks: readonly Credential[];
+}
+
+/**
+ * Invitations and waiting requests end with their user or device, when the portal is synchronized. No member is restarted.
+ * Safe to repeat.
+ * @throws WizardError `busy`, `rotation` · PkiError
+ */
+export function endCredentials(
+  session: Session,
+  plan: Plan,
+  selection: CredentialSelection,
+): Promise<EndedCredentials> {
+  const { dir, signal, now } = session;
+  return withLock(dir, { signal }, async () => {
+    // Both come before the revocation, which may be that of root's certificate.
+    await ensureHistory(session, plan);
+    const passwords: ReplacedPassword[] = [];
+    for (const user of await findLeakedPasswords(plan, dir, selection))
+      passwords.push(await replacePassword(session, plan, user));
+
+    const revocation = await revokeSelection(session, plan, selection);
+    const deletesUsers = selection.kind === 'users' && selection.fromStore;
+    const store = deletesUsers ? await deleteStoreUsers(session, plan, selection.names) : undefined;
+
+    const view = await synchronizePortal(plan, dir, now());
+    const names = usersOfSelection(plan, view.history, selection);
+    const hasNewPassword = (user: string): boolean =>
+      isCompromise(selection) &&
+      usersOf(plan).some(({ name }) => name === user) &&
+      passwords.find((each) => each.user === user)?.failure === undefined;
+    const stillWorks = (await listCredentials(session, plan, names, view)).filter(
+      ({ kind, user }) => kind !== 'password' || !hasNewPassword(user),
+    );
+    return { ...revocation, names, complete: view.journalRead, passwords, store, stillWorks };
+  });
+}
+
+const isCompromise = (selection: CredentialSelection): selection is CertificateSelection =>
+  selection.kind === 'certificates' && selection.reason === 'key-compromise';
+
+async function ensureHistory(session: Session, plan: Plan): Promise<void> {
+  const { dir, now } = session;
+  if (await openHistoryFile(dir).exists()) return;
+  await tryAsRoot(plan, session, (client, signal) => beginHistory(client, { plan, dir, now: now(), signal }));
+}
+
+function usersOfSelection(plan: Plan, history: AccessHistory, selection: CredentialSelection): readonly string[] {
+  if (selection.kind === 'users') return selection.names;
+  if (selection.kind === 'device') return [selection.device.user];
+  const subjects = selection.entries.filter((entry) => authenticatesUser(plan, entry)).map(({ subject }) => subject);
+  const isUser = (name: string): boolean =>
+    usersOf(plan).some((user) => user.name === name) || (accessLog(history).users.get(name)?.open.length ?? 0) > 0;
+  return [...new Set(subjects)].filter(isUser);
+}
+
+/** The users whose password was in a client kit together with a compromised key, and has not been replaced since. */
+export async function findLeakedPasswords(
+  plan: Plan,
+  dir: string,
+  selection: CredentialSelection,
+): Promise<readonly string[]> {
+  if (!isCompromise(selection)) return [];
+  const history = await openHistoryFile(dir).read();
+  const leaked: string[] = [];
+  for (const { name } of usersOf(plan).filter(({ password }) => password)) {
+    const replacedAt = history.findLast(({ kind, user }) => kind === 'password-replaced' && user === name)?.at ?? '';
+    const isExposed = selection.entries.some(
+      ({ subject, at, revocation }) => subject === name && (revocation === undefined || replacedAt < at),
+    );
+    if (isExposed && (await pathExists(join(dir, kitFiles(name).password)))) leaked.push(name);
+  }
+  return leaked;
+}
+
+async function revokeSelection(
+  session: Session,
+  plan: Plan,
+  selection: CredentialSelection,
+): Promise<RevocationResult> {
+  const job = userJob(session, plan);
+  if (selection.kind === 'certificates') return revokeCertificates(job, selection);
+  if (selection.kind === 'device') return revokeDevice(job, selection.device, selection.reason);
+  return revokeUsers(job, selection.names, selection.fromStore);
+}
+
+async function revokeCertificates(job: UserJob, { entries, reason }: CertificateSelection): Promise<RevocationResult> {
+  const { plan, dir, now } = job;
+  const serials = entries.flatMap(({ serial, revocation }) => (revocation === undefined ? serial : []));
+  const outcome = await updateCrl(job, ({ ledger }) => ledger.revoke(serials, reason, now), false);
+  const events = entries
+    .filter((entry) => entry.subject !== '' && authenticatesUser(plan, entry))
+    .map(
+      ({ serial, subject, revocation }): AccessEvent => ({
+        id: `revoked-${serial}`,
+        ...(revocation ?? { at: now.toISOString(), by: currentUsername(), reason }),
+        kind: 'certificate-revoked',
+        user: subject,
+        serial,
+      }),
+    );
+  // A CA without a cluster has no access history.
+  if (hasCluster(plan)) await openHistoryFile(dir).merge(events);
+  return { ...outcome, later: [] };
+}

@@ -1,0 +1,143 @@
+// The one list of what a user can authenticate with, or get a certificate with.
+
+import { isPending } from '../../access/records/decisions.js';
+import { certificateDeviceId, type Device } from '../../access/records/devices.js';
+import type { InvitationWithId } from '../../access/records/invitations.js';
+import { isFromAccessRequest } from '../../access/records/people.js';
+import { readRoster } from '../../access/records/roster.js';
+import type { PortalView } from '../../access/records/synchronize.js';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { formatTimestamp, quoteIfNeeded } from '../../text/shown.js';
+import { withDirLedgers } from '../../workspace/authority.js';
+import type { Session } from '../../workspace/session.js';
+import { validUserCertificates } from '../users/certificates.js';
+import { observeStore } from '../users/report.js';
+import { type OpenConnections, observeOpenConnections } from './connections.js';
+
+export type Credential =
+  | OpenConnections
+  | ({ readonly user: string } & (
+      | { readonly kind: 'certificate'; readonly serial: string; readonly validUntil: string }
+      /** A key whose certificate the portal renews. */
+      | ({ readonly kind: 'device' } & Pick<Device, 'id' | 'name' | 'state' | 'renewed'>)
+      | { readonly kind: 'invitation'; readonly validUntil: string }
+      | { readonly kind: 'request'; readonly role: string }
+      | { readonly kind: 'password' | 'sign-in' | 'job-token' }
+    ));
+
+export const isOpenConnection = (credential: Credential): credential is OpenConnections =>
+  credential.kind === 'connections' || credential.kind === 'watches';
+
+/** The certificates of a device are not listed separately. */
+async function listCertificates(
+  { dir, now }: Session,
+  plan: Plan,
+  names: readonly string[],
+  { issued, devices }: PortalView,
+): Promise<Credential[]> {
+  if (await needsCaImport(plan, dir)) return [];
+  const active = devices.filter(({ user, state }) => names.includes(user) && ['valid', 'expired'].includes(state));
+  const ids = new Set(active.map(({ id }) => id));
+  const ofDevices = new Set(issued.filter((each) => ids.has(certificateDeviceId(each))).map(({ serial }) => serial));
+  // During a rotation, a certificate may be in several ledgers.
+  const entries = await withDirLedgers({ dir }, (ledgers) =>
+    ledgers.flatMap((ledger) => names.flatMap((name) => validUserCertificates(ledger, { name, plan }, now()))),
+  );
+  return [
+    ...[...new Map(entries.map((entry) => [entry.serial, entry])).values()]
+      .filter(({ serial }) => !ofDevices.has(serial))
+      .map(
+        ({ subject, serial, notAfter }): Credential => ({
+          kind: 'certificate',
+          user: subject,
+          serial,
+          validUntil: notAfter,
+        }),
+      ),
+    ...active.map(
+      ({ user, id, name, state, renewed }): Credential => ({ kind: 'device', user, id, name, state, renewed }),
+    ),
+  ];
+}
+
+/**
+ * The names that Quorate has given a password, including former users. It works while the store has the user. The store does
+ * not reveal whether other users have one.
+ */
+export async function namesWithPassword(plan: Plan, dir: string, now: Date): Promise<ReadonlySet<string>> {
+  const { users, removed } = await readRoster(plan, dir, now);
+  const latest = new Map([...removed, ...users, ...usersOf(plan)].map(({ name, password }) => [name, password]));
+  return new Set([...latest].flatMap(([name, password]) => (password ? name : [])));
+}
+
+async function listPasswords(session: Session, plan: Plan, names: readonly string[]): Promise<Credential[]> {
+  const given = await namesWithPassword(plan, session.dir, session.now());
+  const users = names.filter((name) => given.has(name));
+  if (users.length === 0) return [];
+  const observed = await observeStore(plan, session, { users, roles: [] });
+  return users
+    .filter((user) => 'unknown' in observed || (observed.store.users.has(user) && !observed.records?.has(user)))
+    .map((user) => ({ kind: 'password', user }));
+}
+
+const fromInvitation = ({ name: user, state, request, ends }: InvitationWithId): Credential =>
+  request !== undefined && state === 'waiting'
+    ? { kind: 'request', user, role: request.role }
+    : { kind: 'invitation', user, validUntil: ends };
+
+/** What the portal accepts in exchange for a certificate or a role. */
+function listEnrolments(plan: Plan, user: string, { store, history }: PortalView, now: Date): Credential[] {
+  const { signIn, jobs = [] } = plan.portal ?? {};
+  const isPlanned = usersOf(plan).some(({ name }) => name === user);
+  const record = store?.people.find(({ name }) => name === user);
+  // A removal does not end the account at the provider.
+  const hasAccount =
+    record === undefined
+      ? !isPlanned && history.some((event) => event.user === user && event.source === 'sign-in')
+      : !isFromAccessRequest(record);
+  const canSignIn = hasAccount && signIn !== undefined && !signIn.blocked?.includes(user);
+  return [
+    ...(canSignIn ? [{ kind: 'sign-in', user } as const] : []),
+    ...(isPlanned && jobs.some((job) => job.user === user) ? [{ kind: 'job-token', user } as const] : []),
+    ...(store?.invitations ?? []).filter((each) => each.name === user && isPending(each, now)).map(fromInvitation),
+  ];
+}
+
+/** Changes nothing. @throws WizardError `files-refused` · PkiError */
+export async function listCredentials(
+  session: Session,
+  plan: Plan,
+  names: readonly string[],
+  view: PortalView,
+): Promise<readonly Credential[]> {
+  if (names.length === 0) return [];
+  return [
+    ...(await listCertificates(session, plan, names, view)),
+    ...(await listPasswords(session, plan, names)),
+    ...names.flatMap((name) => listEnrolments(plan, name, view, session.now())),
+    ...((await observeOpenConnections(session, plan, names)) ?? []),
+  ];
+}
+
+export function describeCredential(credential: Credential): string {
+  switch (credential.kind) {
+    case 'certificate':
+      return `certificate ${credential.serial}: valid, expires ${credential.validUntil}`;
+    case 'device':
+      return `device ${quoteIfNeeded(credential.name ?? 'unnamed')} (${credential.id.slice(0, 8)}): ${credential.state}, renewed ${credential.renewed}`;
+    case 'password':
+      return 'password';
+    case 'sign-in':
+      return 'single sign-on';
+    case 'job-token':
+      return 'tokens of a CI job in portal.jobs';
+    case 'invitation':
+      return `invitation, expires ${formatTimestamp(credential.validUntil)} UTC`;
+    case 'request':
+      return `waiting request for the role ${quoteIfNeeded(credential.role)}`;
+    case 'connections':
+    case 'watches':
+      return `${credential.kind} from before a revocation, if any are open on ${credential.members.join(', ')}`;
+  }
+}

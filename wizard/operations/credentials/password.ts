@@ -1,0 +1,43 @@
+import { join } from 'node:path';
+import { currentUsername, pathExists, privateMode, replaceFile } from '#pki';
+import { openHistoryFile } from '../../access/history/file.js';
+import { updatePasswords } from '../../access/passwords.js';
+import { desiredArtifacts } from '../../artifacts/desired.js';
+import { handlerOf } from '../../artifacts/kinds.js';
+import { ArtifactRunContext } from '../../artifacts/run-context.js';
+import type { Plan } from '../../plan/plan.js';
+import { kitFiles } from '../../workspace/layout.js';
+import { generatePassword } from '../../workspace/passwords.js';
+import type { Session } from '../../workspace/session.js';
+import { tryAsRoot } from '../users/report.js';
+
+export interface ReplacedPassword {
+  readonly user: string;
+  /** Why the store still accepts the old one; undefined if it does not. */
+  readonly failure: string | undefined;
+}
+
+/** They have the hashes of the passwords. Other edits of the plan stay pending. */
+async function rewriteInitialAccessFiles(session: Session, plan: Plan): Promise<void> {
+  const exists = (path: string): Promise<boolean> => pathExists(join(session.dir, path));
+  const run = new ArtifactRunContext(session);
+  for (const artifact of desiredArtifacts(plan, session.dir, new Set())) {
+    if (artifact.kind !== 'access') continue;
+    const present = await Promise.all([artifact, ...artifact.passwords].map(({ path }) => exists(path)));
+    if (!present.includes(false)) await handlerOf(artifact).take(run, 'replace');
+  }
+}
+
+/** Generates a password into the client kit, and sets it in the store, which invalidates the user's tokens. Needs DIR's lock. */
+export async function replacePassword(session: Session, plan: Plan, user: string): Promise<ReplacedPassword> {
+  const { dir, now } = session;
+  const password = generatePassword();
+  await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
+  await rewriteInitialAccessFiles(session, plan);
+  const outcome = await tryAsRoot(plan, session, async ({ auth }, signal) =>
+    (await auth.userList({ signal })).includes(user) ? updatePasswords(auth, [{ user, password }], dir, signal) : [],
+  );
+  if ('unknown' in outcome) return { user, failure: outcome.unknown };
+  await openHistoryFile(dir).record([{ kind: 'password-replaced', user, by: currentUsername() }], now());
+  return { user, failure: undefined };
+}

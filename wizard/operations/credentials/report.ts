@@ -1,0 +1,28 @@
+import { join } from 'node:path';
+import { groupByUser } from '../../access/history/grants.js';
+import { command } from '../../errors/hints.js';
+import { quoteIfNeeded } from '../../text/shown.js';
+import { kitFiles } from '../../workspace/layout.js';
+import type { Session } from '../../workspace/session.js';
+import type { EndedCredentials } from './end.js';
+import { describeCredential, isOpenConnection } from './list.js';
+
+const maxShown = 10;
+
+/** Open connections are left to the caller, which may be able to close them. */
+export function reportWhatStillWorks({ report, dir }: Session, { passwords, stillWorks }: EndedCredentials): void {
+  for (const { user, failure } of passwords) {
+    if (failure === undefined)
+      report.say(`replaced the password of ${user}; the new one is in ${join(dir, kitFiles(user).password)}`);
+    else
+      report.warn(
+        `the store still has the old password of ${user}: ${failure}; once the cluster responds: ${command('apply')}`,
+      );
+  }
+  for (const [user, credentials] of groupByUser(stillWorks.filter((each) => !isOpenConnection(each)))) {
+    report.say(`still works for ${quoteIfNeeded(user)}:`);
+    for (const credential of credentials.slice(0, maxShown)) report.say(`  ${describeCredential(credential)}`);
+    if (credentials.length > maxShown)
+      report.say(`  and ${credentials.length - maxShown} more: ${command('user show', user)}`);
+  }
+}

@@ -1,0 +1,45 @@
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { deleteUser } from '../../access/reconcile.js';
+import { deletePortalUserRecord } from '../../access/records/people.js';
+import { WizardError } from '../../errors/errors.js';
+import { mapConcurrent } from '../../execution/concurrent.js';
+import type { Plan } from '../../plan/plan.js';
+import { withRootClient } from '../../store/client.js';
+import type { Session } from '../../workspace/session.js';
+
+const timeoutMs = 10_000;
+
+export type StoreDeletion =
+  | {
+      readonly authIsOn: boolean;
+      /** The users that the store had, with their roles. */
+      readonly deleted: ReadonlyMap<string, readonly string[]>;
+    }
+  | { readonly failure: ClusterError | WizardError };
+
+/** Deleting a user ends their password and their tokens. A failure is returned, so that the caller can complete DIR's part. */
+export async function deleteStoreUsers(
+  { dir, signal }: Session,
+  plan: Plan,
+  names: readonly string[],
+): Promise<StoreDeletion> {
+  const deleteAll = async (client: EtcdClient): Promise<StoreDeletion> => {
+    const { enabled: authIsOn } = await withTimeout(timeoutMs, signal, (late) => client.auth.status({ signal: late }));
+    const known = new Set(await client.auth.userList({ signal, timeoutMs }));
+    const deleted = new Map<string, readonly string[]>();
+    await mapConcurrent(names, async (name) => {
+      // Delete the record first: without it the portal treats the user as a plan user, and grants no access.
+      await deletePortalUserRecord(client, name);
+      if (!known.has(name)) return;
+      deleted.set(name, await client.auth.userGet(name, { signal, timeoutMs }));
+      await deleteUser(client.auth, name, signal);
+    });
+    return { authIsOn, deleted };
+  };
+  try {
+    return await withRootClient(plan, dir, deleteAll);
+  } catch (failure) {
+    if (signal.aborted || !(failure instanceof ClusterError || failure instanceof WizardError)) throw failure;
+    return { failure };
+  }
+}
