@@ -16,7 +16,10 @@ export const kitsToRenew = (output: string): string[] => names(/renew their kits
 export const usersToInvite = (output: string): readonly string[] =>
   output.includes('every invited user needs a new invitation')
     ? userNames
-    : [...names(/quorate invite (\w+)/g, output), ...names(/of (\w+(?:, \w+)*); for each: quorate invite/g, output)];
+    : [
+        ...names(/quorate invite (\w+)\b(?! --withdraw)/g, output),
+        ...names(/of (\w+(?:, \w+)*); for each: quorate invite/g, output),
+      ];
 
 /** SSO users who have to sign in again. */
 export const usersToSignIn = (output: string): string[] => names(/have to sign in again: (\w+(?:, \w+)*)/g, output);
