@@ -1,12 +1,15 @@
 // `npm run bench`: compares three members of ours with three of the installed etcd on this machine, in alternating
 // rounds. Both use mutual TLS and auth, and are created from the same plan. Prints Markdown tables, and writes
 // bench/results/latest.json and, with --write, bench/README.md. `npm run bench -- --help` lists the options.
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { measureLocalApply, measureServerApply } from './applying.js';
 import { measureBackup } from './backup.js';
+import { measureCliffs } from './cliffs/cliffs.js';
+import { dimensions } from './cliffs/shape.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
 import { measureDeletes } from './deletes.js';
 import { measureDisks } from './disks.js';
@@ -30,7 +33,7 @@ const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'starts,crowd,delivery,serving,values,failover,neighbours' },
-    /** For the section `serving`: only loads whose name starts with one of these words. */
+    /** For `serving` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
@@ -52,7 +55,8 @@ const { values: options } = parseArgs({
 
 const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
 const words = options.loads.split(',');
-const chosenLoads = Object.keys(loads).filter((name) => words.some((word) => name.startsWith(word)));
+const isChosen = (name: string): boolean => words.some((word) => name.startsWith(word));
+const chosenLoads = Object.keys(loads).filter(isChosen);
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
 const running: string[] = [];
@@ -122,6 +126,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `One run; for later lists, medians of ${rounds} rounds`,
     () => measureLists(beginFresh, Number(options.megabytes), rounds),
   ],
+  cliffs: ['One run', () => measureCliffs(beginFresh, dimensions.filter(isChosen))],
   joining: ['One run', async () => measureJoining(await beginFresh(), Number(options.megabytes))],
   deletes: ['One run', async () => measureDeletes(await beginFresh())],
   kubernetes: [
