@@ -10,6 +10,7 @@ export {
   openLedger,
 } from './authority/authority.js';
 export { ClientAuthority, type ClientCertificateRequest, recordIssued } from './authority/client-authority.js';
+export { type FoundCertificate, recordFound } from './authority/earlier.js';
 export {
   type AuthorityState,
   authorityFiles,
@@ -22,6 +23,7 @@ export {
   type AuthorityCsrOptions,
   authorityNotes,
   createAuthorityCsr,
+  emptyCrlNote,
   type ImportOptions,
   type InstallOptions,
   importAuthority,
@@ -125,7 +127,13 @@ export {
   servedChainFindings,
 } from './verify/inspect.js';
 export { Inventory, type InventoryFile } from './verify/inventory.js';
-export { inspectCrl, type LedgerLookup, type ParsedCrl, readRevocationList } from './verify/revocation.js';
+export {
+  inspectCrl,
+  type LedgerLookup,
+  type ParsedCrl,
+  parseRevocations,
+  readRevocationList,
+} from './verify/revocation.js';
 export {
   type Bundle,
   type BundlePaths,

@@ -42,6 +42,8 @@ import { checkPassphrase } from './passphrase.js';
 /** Notes for the user about an imported CA. */
 type ImportNotes = readonly string[];
 
+export const emptyCrlNote = 'its revocation list starts empty: certificates that were revoked earlier are not in it';
+
 export interface ImportOptions {
   /** Must be missing or empty. */
   readonly folder: string;
@@ -63,8 +65,7 @@ export async function importAuthority(options: ImportOptions): Promise<ImportNot
   await rejectExistingAuthority(folder);
   const chain = validateAuthorityChain({ ...options, key: authorityPublicKey(key) });
   await writeAuthority(folder, { ...chain, key: usable(key) }, now, passphrase);
-  const list = 'its revocation list starts empty: certificates that were revoked earlier are not in it';
-  return [list, ...authorityNotes(chain)];
+  return [emptyCrlNote, ...authorityNotes(chain)];
 }
 
 export interface AuthorityCsrOptions {

@@ -20,6 +20,8 @@ export interface LedgerEntry {
   readonly notAfter: string;
   /** SHA-256 of the DER form, lower-case hexadecimal. */
   readonly fingerprint: string;
+  /** The file in which it was found, if another tool has issued it. `by` and `at` then describe its import. */
+  readonly foundAt?: string;
   readonly revocation?: RevocationEntry;
 }
 

@@ -7,6 +7,7 @@ import {
   type AuthorityChain,
   type Certificate,
   certificatesOf,
+  dayMs,
   isSignedBy,
   toX509Certificate,
 } from '../x509/certificate.js';
@@ -50,7 +51,8 @@ export function chainFindings(options: ChainOptions): Finding[] {
     const message = `the CA ${authority.commonName} expired at ${authority.notAfter.toISOString()}`;
     findings.push(errorFinding(at, 'authority-expired', message, `replace the CA: ${command('cert rotate-ca')}`));
   }
-  const first = above.find(({ notAfter }) => notAfter < leaf.notAfter);
+  // Tutorials give a CA and its certificates the same validity, moments apart.
+  const first = above.find(({ notAfter }) => +notAfter + dayMs <= +leaf.notAfter);
   if (first !== undefined && now < first.notAfter) {
     const message = `valid until ${leaf.notAfter.toISOString()}, but its CA ${first.commonName} only until ${first.notAfter.toISOString()}`;
     findings.push(

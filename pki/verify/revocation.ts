@@ -3,12 +3,13 @@
 import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
-import type { LedgerEntry } from '../ledger/entry.js';
+import type { LedgerEntry, RevocationEntry } from '../ledger/entry.js';
 import { type Certificate, haveSameKey, isSignedBy, toX509Certificate } from '../x509/certificate.js';
 import { DerError, readValue, tryParseDer } from '../x509/der.js';
 import { findExtension } from '../x509/extensions.js';
 import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
 import { decodeToDer, parsePemBlocks } from '../x509/pem.js';
+import { reasonCodes, revocationReasons } from '../x509/revocation-reasons.js';
 import { verifySignature } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding } from './finding.js';
 
@@ -51,8 +52,26 @@ function merged([first, ...more]: Lists): RevocationListFields {
   return { ...first, revoked: [...new Map(entries.map((entry) => [entry.serial, entry])).values()] };
 }
 
-async function readLists(path: string): Promise<Lists> {
-  const bytes = await readBytes(path, listSizeMax);
+/**
+ * The entries of another tool's revocation lists, by serial number, as a ledger stores them.
+ * @param signer if given, the lists of other CAs are skipped
+ * @throws PkiError `list-unreadable`
+ */
+export function parseRevocations(bytes: Buffer, path: string, signer?: Certificate): Map<string, RevocationEntry> {
+  const lists = parseLists(bytes, path).filter((list) => signer === undefined || hasSigned(signer, list));
+  const entries = lists.flatMap(({ revoked = [] }) => revoked);
+  return new Map(
+    entries.map(({ serial, revokedAt, extensions }) => {
+      const code = reasonOf(findExtension({ extensions }, 'reasonCode')?.value);
+      const reason = revocationReasons.find((each) => reasonCodes[each] === code) ?? 'unspecified';
+      return [serial, { at: (revokedAt.date ?? new Date(0)).toISOString(), reason, by: path }];
+    }),
+  );
+}
+
+const readLists = async (path: string): Promise<Lists> => parseLists(await readBytes(path, listSizeMax), path);
+
+function parseLists(bytes: Buffer, path: string): Lists {
   const code = 'list-unreadable';
   if (bytes.length > listSizeMax) throw new PkiError(code, `${path} has more than ${listSizeMax} bytes`, { path });
   const wanted = { code, what: 'revocation list', labels: ['X509 CRL', 'CRL'], where: path } as const;

@@ -126,6 +126,7 @@ run_action() {
   case $action in
     log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_data) "$action" "$@" ;;
     lease | end_lease | copy_header | free_kilobytes | list_backups | send_backup) "$action" "$@" ;;
+    foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files | take_over | receive_data | store_copy) "$action" "$@" ;;
     inspect | set_new_cluster | set_initial_cluster | switch_release | roll_back | confirm | stop) lock; "$action" "$@" ;;

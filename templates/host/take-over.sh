@@ -1,6 +1,6 @@
 # Takes over an etcd that others set up as a systemd unit.
 
-# Its data folder, and the settings that it keeps, while it is taken over.
+# Its data folder, and the variables that it keeps, while it is taken over.
 taking_over=$etc/.taking-over
 
 # While it exists, a member accepts peers whose certificates Quorate did not issue. The next start removes it.
@@ -26,21 +26,31 @@ foreign_facts() {
   echo "foreign-version $(version_of "/proc/$(main_pid)/exe")"
 }
 
-# --$2=VALUE, or --$2 and VALUE in the next line.
-value_in() { echo "$1" | sed -n "s/^$2=//p; /^$2\$/ { n; p; }" | head -n 1; }
+foreign_process() {
+  echo "arguments $(one_line_base64 "/proc/$(main_pid)/cmdline")"
+  echo "environment $(one_line_base64 "/proc/$(main_pid)/environ")"
+}
 
-# Settings of a running etcd, from its flags, variables or configuration file, as lines of a unit. The plan's settings override them.
-kept_settings() {
-  flags=$(tr '\0' '\n' <"/proc/$1/cmdline" | sed 's/^--*//')
-  config=$(cd "/proc/$1/cwd" && tr -d "\"'" 2>/dev/null <"$(value_in "$flags" config-file)") || config=
-  for flag in quota-backend-bytes heartbeat-interval election-timeout snapshot-count max-snapshots max-wals max-txn-ops \
-    max-request-bytes auto-compaction-mode auto-compaction-retention; do
-    variable=ETCD_$(echo "$flag" | tr a-z- A-Z_)
-    value=$(value_in "$flags" "$flag")
-    [ -n "$value" ] || value=$(tr '\0' '\n' <"/proc/$1/environ" | sed -n "s/^$variable=//p")
-    [ -n "$value" ] || value=$(echo "$config" | sed -n "s/^$flag: *\([^ ]*\).*/\1/p")
-    [ -z "$value" ] || echo "Environment=$variable=$value"
+# The unit with its drop-ins.
+foreign_unit() {
+  fragment=$(systemctl show --value --property=FragmentPath "$unit")
+  grep -qsF '[Service]' "$fragment" || fail "${fragment:-its file} is missing, or has no [Service] section"
+  for each in "$fragment" $(systemctl show --value --property=DropInPaths "$unit"); do
+    cat "$each"
+    echo
   done
+}
+
+# File $1 as that etcd sees it, in base64.
+foreign_file() {
+  case $1 in /*) path=/proc/$(main_pid)/root$1 ;; *) path=/proc/$(main_pid)/cwd/$1 ;; esac
+  [ -f "$path" ] || fail "there is no such file"
+  base64 <"$path"
+}
+
+# The variables of process $1 that a plan can't have, as lines of a unit.
+kept_variables() {
+  tr '\0' '\n' <"/proc/$1/environ" | sed -nE 's/^(GOMAXPROCS|GOGC|GOMEMLIMIT|GODEBUG|ETCD_UNSUPPORTED_ARCH)=/Environment=&/p'
 }
 
 # Starts the member with the data of the etcd that runs there. Its files come on standard input, SHA-256 $1.
@@ -52,7 +62,7 @@ take_over() {
   private_folder "$data"
   # Its process can only be asked now.
   if [ ! -e "$taking_over" ]; then
-    { echo "$from"; kept_settings "$(main_pid)"; } >"$taking_over.new"
+    { echo "$from"; kept_variables "$(main_pid)"; } >"$taking_over.new"
     sync "$taking_over.new"
     mv "$taking_over.new" "$taking_over"
   fi

@@ -1,4 +1,12 @@
-import { type Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf } from '#pki';
+import {
+  isCreatedByQuorate,
+  type Ledger,
+  type LedgerEntry,
+  type LedgerQuery,
+  parseCertificate,
+  parseSerial,
+  stateOf,
+} from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 
@@ -29,6 +37,26 @@ export function findLedgerEntries(ledgers: readonly Ledger[], wanted: string, no
   const valid = named.filter((entry) => stateOf(entry, now) === 'issued');
   if (named.length > 0) return valid.length > 0 ? valid : named.slice(0, 1);
   throw noSuchCertificate(ledgers, wanted, serial);
+}
+
+/** With at least eight digits or a prefix, so that a mistyped name such as `db` is not taken for one. */
+const explicitSerial = /^(0x|serial=)|^[0-9a-f:]{8,}$/i;
+/** As `newSerial` generates them. One that no ledger has is mistyped. */
+const ownSerial = /^4[0-3][0-9a-f]{30}$/;
+
+/** An entry for a serial number that an imported CA may have assigned without Quorate; undefined for anything else. */
+export function entryForEarlierSerial(ledgers: readonly Ledger[], wanted: string, now: Date): LedgerEntry | undefined {
+  const serial = explicitSerial.test(wanted) ? parseSerial(wanted) : undefined;
+  if (serial === undefined || ownSerial.test(serial)) return undefined;
+  const imported = [...selectFromLedgers(ledgers, { now, profiles: ['root', 'intermediate'] })].find((ca) => {
+    const pem = findCertificatePem(ledgers, ca.serial);
+    return pem !== undefined && !isCreatedByQuorate(parseCertificate(pem, 'the CA'));
+  });
+  if (imported === undefined) return undefined;
+  const { at, notBefore, notAfter } = imported;
+  const revocation = ledgers.map((ledger) => ledger.revocationOf(serial)).find(Boolean);
+  const entry = { serial, profile: 'unrecorded', subject: '', names: [], fingerprint: '', at, notBefore, notAfter };
+  return revocation === undefined ? entry : { ...entry, revocation };
 }
 
 function noSuchCertificate(ledgers: readonly Ledger[], wanted: string, serial: string | undefined): WizardError {

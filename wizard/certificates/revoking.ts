@@ -13,7 +13,7 @@ import { runtimeFor } from '../runtime/runtimes.js';
 import { type AuthorityContext, openDirAuthority } from '../workspace/authority.js';
 import { withLock } from '../workspace/lock.js';
 import { finishCaSwap, listCaFolders } from '../workspace/rotation-stage.js';
-import { findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
+import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
 
 /** A member's copy of the revocation list. */
 export interface MemberCrlCopy {
@@ -188,7 +188,9 @@ export function selectLedgerEntries(
       for (const entry of findLedgerEntries(ledgers, each, now)) chosen.set(entry.serial, entry);
     } catch (error) {
       if (!(error instanceof WizardError) || error.hint === undefined) throw error;
-      wrong.push({ code: 'no-such-certificate', what: error.message, hint: error.hint });
+      const earlier = entryForEarlierSerial(ledgers, each, now);
+      if (earlier !== undefined) chosen.set(earlier.serial, earlier);
+      else wrong.push({ code: 'no-such-certificate', what: error.message, hint: error.hint });
     }
   }
   for (const { serial, profile, subject } of chosen.values()) {

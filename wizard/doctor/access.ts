@@ -25,7 +25,9 @@ export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubern
   // Without a user of its own the API server would be rejected once auth is enabled.
   const enable =
     plan === undefined
-      ? { text: 'etcdctl user add root; etcdctl user grant-role root root; etcdctl auth enable' }
+      ? {
+          text: `enabling it locks out every client without a user and a role: run ${command('adopt')} with these options, then ${command('bootstrap')}, which first lists those clients`,
+        }
       : { command: ['bootstrap'] };
   const hint = isKubernetes ? `${missingApiServerUserHint}; then ${renderHint([enable])}` : [enable];
   return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', hint)];
@@ -89,16 +91,17 @@ export function userCertificateFindings(
   plan: Plan,
   now: Date,
 ): DoctorFinding[] {
-  const certified = new Set(
-    [...ledger.select({ now, states: ['issued'], profiles: ['client'] })].map(({ subject }) => subject),
-  );
+  const valid = [...ledger.select({ now, states: ['issued'], profiles: ['client'] })];
+  const certified = new Set(valid.map(({ subject }) => subject));
   const planned = usersOf(plan).map(({ name }) => name);
   // Invited users get certificates from the portal on demand, and the ledger is updated later.
   const invited = new Set(plan.access.users.filter(({ key }) => key === 'portal').map(({ name }) => name));
   const without = [...live.users.keys()].filter(
     (user) => !certified.has(user) && !invited.has(user) && !live.people?.has(user),
   );
-  const unknown = [...certified].filter((name) => !live.users.has(name));
+  // An adopted client may work without a user of that name: with a password, or while auth is disabled.
+  const issued = new Set(valid.filter(({ foundAt }) => foundAt === undefined).map(({ subject }) => subject));
+  const unknown = [...issued].filter((name) => !live.users.has(name));
   return [
     ...without.map((user) =>
       doctorWarningFinding(

@@ -144,9 +144,12 @@ async function servedOf(
     plan.members.some(({ host, peerPort: port }) => endpointText({ host, port }) === where);
   const results = [
     ...own,
-    ...others.map((each) =>
-      isPeerPort(each.where) ? { ...each, findings: each.findings.filter((finding) => !isOfOtherCa(finding)) } : each,
-    ),
+    // The peer port of a single member is unused.
+    ...others
+      .filter(({ where }) => plan.members.length > 1 || !isPeerPort(where))
+      .map((each) =>
+        isPeerPort(each.where) ? { ...each, findings: each.findings.filter((finding) => !isOfOtherCa(finding)) } : each,
+      ),
   ];
   return servedFindings(results, plan.members, await driver.isManaged(around.dir));
 }

@@ -167,7 +167,9 @@ const fixedByMembershipChange: readonly DoctorFinding['code'][] = [
 ];
 
 function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[], usesTls: boolean): DoctorFinding[] {
-  const urls = [...member.clientUrls, ...member.peerUrls];
+  // Nothing connects to the default peer URL of a single member.
+  const peerUrls = member.peerUrls.filter((url) => all.length > 1 || !isLoopback(hostOf(url)));
+  const urls = [...member.clientUrls, ...peerUrls];
   const plain = usesTls ? urls.filter((url) => url.startsWith('http:')) : [];
   const isHere = (url: string): boolean => isLoopback(hostOf(url));
   // Members may advertise loopback addresses if all of them do: then they run on one machine.

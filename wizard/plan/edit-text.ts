@@ -5,7 +5,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { isNode } from 'yaml';
 import { WizardError } from '../errors/errors.js';
 import { asRecord, valueAt } from '../text/input.js';
-import type { NewMember, PortalSettings, Role, User } from './plan.js';
+import { withoutHostListeners } from './listeners.js';
+import type { Member, NewMember, PortalSettings, Role, User } from './plan.js';
 import {
   appendBlockItem,
   appendFlowItem,
@@ -43,10 +44,13 @@ export function withMember(text: string, member: NewMember): string {
 
 /** Keeps the member's place in the list. @throws WizardError `answer-refused` */
 export function withReplacedMember(text: string, { name, addresses = [], ...fields }: NewMember): string {
+  const old = itemsAt(readYamlValue(text), ['members']).find((item) => valueAt(item, 'name') === name);
+  const settings = valueAt(old, 'host') === fields.host ? undefined : (fields.settings ?? valueAt(old, 'settings'));
   const ofOldHost = { ssh: undefined, listen: undefined, local: undefined };
   return withFields(text, ['members'], name, {
     ...ofOldHost,
     ...fields,
+    ...(settings !== undefined && { settings: withoutHostListeners(asRecord(settings)) }),
     addresses: addresses.length === 0 ? undefined : addresses,
   });
 }
@@ -54,6 +58,17 @@ export function withReplacedMember(text: string, { name, addresses = [], ...fiel
 /** @throws WizardError `answer-refused` */
 export const withJoiningMember = (text: string, name: string): string =>
   withFields(text, ['members'], name, { joins: true });
+
+/** @throws WizardError `answer-refused` */
+export const withMemberSettings = (text: string, { name, listen, settings }: Member): string =>
+  withFields(text, ['members'], name, { listen, settings });
+
+/** @throws WizardError `answer-refused` */
+export function withCipherSuites(text: string, suites: readonly string[]): string {
+  const path = ['cluster', 'cipherSuites'];
+  const wanted = changed(readYamlValue(text), path, () => suites);
+  return firstRight([() => withField(text, path, suites)], wanted, "can't set cluster.cipherSuites in the plan");
+}
 
 /** Adds the section `portal`; of an existing one changes the host only. @throws WizardError `answer-refused` */
 export function withPortal(text: string, portal: PortalSettings): string {

@@ -4,7 +4,9 @@ import { dirname } from 'node:path/posix';
 import { checkSettings, describeSetting, flagNames } from '#cluster/settings';
 import { errorFinding, type Finding, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
 import { didYouMean } from '../text/nearest.js';
+import { quoteValue } from '../text/shown.js';
 import { isLoopback } from './address.js';
+import { listenerFlags, parseListener, splitUrls } from './listeners.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import { type EngineName, type Settings, serviceName } from './plan.js';
 
@@ -54,11 +56,23 @@ export const logFilesOf = (settings: Settings): readonly string[] =>
     .map((output) => output.trim())
     .filter((output) => !['', 'default', 'stdout', 'stderr', 'systemd/journal'].includes(output));
 
+type Placement = Partial<Pick<PlanParts, 'engine' | 'run' | 'instance'>>;
+
+function listenerFindings(name: string, value: Settings[string], path: PlanPath): PlanFinding[] {
+  return splitUrls(value).flatMap((url) => {
+    const listener = parseListener(url);
+    if (listener === undefined)
+      return [errorFinding(path, `${quoteValue(url)} is not a URL with an IP address and a port`)];
+    const isPlain = name === 'listen-client-urls' && !listener.isSecure;
+    return isPlain ? [errorFinding(path, `${url} would accept clients without TLS`, 'use https://')] : [];
+  });
+}
+
 /** On a host, a member can write only to its data folder and to its log folder. */
 function logFinding(
   name: string,
   value: Settings[string],
-  { engine = 'included', run, instance }: PlanParts,
+  { engine = 'included', run, instance }: Placement,
 ): Finding | undefined {
   const folder = `/var/log/${serviceName({ engine, instance })}`;
   const file = logFilesOf({ [name]: value }).find((each) => dirname(each) !== folder);
@@ -68,9 +82,11 @@ function logFinding(
 }
 
 /** @param inherited the cluster's settings, with which a member's have to fit together */
-function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanParts): PlanFinding[] {
+function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placement): PlanFinding[] {
   const { engine = 'included' } = parts;
   const findings = Object.entries(own).flatMap(([name, value]) => {
+    if (parts.run === 'systemd' && listenerFlags.some((flag) => flag === name))
+      return listenerFindings(name, value, [...path, name]);
     const finding =
       nameFinding(name, engine) ??
       (/^\P{C}+$/u.test(String(value))
@@ -94,6 +110,12 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanPa
   }
   return findings;
 }
+
+/** The names of the settings that a plan can't have, each with the reason. */
+export const findRefusedSettings = (settings: Settings, cluster: Placement): readonly (readonly [string, string])[] =>
+  check(settings, {}, [], cluster)
+    .filter(({ severity }) => severity === 'error')
+    .map(({ path, what }) => [String(path[0]), what]);
 
 function clusterSettings(parts: PlanParts): PlanFinding[] {
   return parts.settings === undefined ? [] : check(parts.settings, {}, ['cluster', 'settings'], parts);

@@ -3,14 +3,14 @@ import { flagToEnvName } from '#cluster/settings';
 import { publicMode } from '#pki';
 import { environmentFile, type Variables } from '#templates';
 import { engineFor } from '../engine/engines.js';
-import { httpsUrl, isLoopback, isUnspecified } from '../plan/address.js';
+import { httpsUrl } from '../plan/address.js';
+import { mergeListeners, ownListeners } from '../plan/listeners.js';
 import {
   clientUrl,
   effectiveSettings,
   isFilesOnly,
   listenAddress,
   type Member,
-  metricsPort,
   type Plan,
   peerUrl,
 } from '../plan/plan.js';
@@ -25,13 +25,6 @@ interface Placement {
   readonly data: string;
   /** With a host of its own, it also listens on the loopback address, as kubeadm's etcd does: for clients, metrics and probes. */
   readonly hasOwnHost: boolean;
-}
-
-function clientListeners(member: Member, hasOwnHost: boolean): string[] {
-  const host = listenAddress(member);
-  const loopback =
-    hasOwnHost && !isUnspecified(host) && !isLoopback(host) ? [host.includes(':') ? '::1' : '127.0.0.1'] : [];
-  return [host, ...loopback].map((each) => httpsUrl(each, member.clientPort));
 }
 
 /** Where no upkeep is scheduled, the history of keys would fill the store. */
@@ -49,18 +42,21 @@ export function memberSettings(
   { certificates, revocations, data, hasOwnHost }: Placement,
 ): Variables {
   const file = (name: keyof typeof memberFiles): string => join(certificates, memberFiles[name]);
-  const own = Object.entries(effectiveSettings(plan, member)).map(([name, value]) => [
-    flagToEnvName(name),
-    String(value),
-  ]);
+  const {
+    'listen-client-urls': clients,
+    'listen-metrics-urls': metrics,
+    ...settings
+  } = effectiveSettings(plan, member);
+  const listeners = ownListeners(member, hasOwnHost);
+  const own = Object.entries(settings).map(([name, value]) => [flagToEnvName(name), String(value)]);
   return {
     ETCD_NAME: member.name,
     ETCD_DATA_DIR: data,
-    ETCD_LISTEN_CLIENT_URLS: clientListeners(member, hasOwnHost).join(','),
+    ETCD_LISTEN_CLIENT_URLS: mergeListeners(listeners['listen-client-urls'], clients),
     ETCD_ADVERTISE_CLIENT_URLS: clientUrl(member),
     ETCD_LISTEN_PEER_URLS: httpsUrl(listenAddress(member), member.peerPort),
     ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl(member),
-    ...(hasOwnHost && { ETCD_LISTEN_METRICS_URLS: `http://127.0.0.1:${metricsPort(member)}` }),
+    ...(hasOwnHost && { ETCD_LISTEN_METRICS_URLS: mergeListeners(listeners['listen-metrics-urls'], metrics) }),
     ETCD_INITIAL_CLUSTER: plan.members.map((each) => `${each.name}=${peerUrl(each)}`).join(','),
     ETCD_INITIAL_CLUSTER_TOKEN: plan.cluster.name,
     ETCD_INITIAL_CLUSTER_STATE: member.joins === true ? 'existing' : 'new',

@@ -38,6 +38,8 @@ export interface Observation {
   /** Undefined if it could not be observed, for which `reason` has the cause. */
   readonly certificate: (Validity & { readonly serial?: string }) | undefined;
   readonly reason?: string;
+  /** Set if it is due earlier than its kind implies. */
+  readonly dueFrom?: Date;
   readonly renewedBy: 'upkeep' | 'administrator' | 'device' | 'other-tool';
   /** How to renew it. */
   readonly next: string;
@@ -83,10 +85,11 @@ export function standingOf(kind: EntryKind, validity: Validity, now: Date): Rene
 }
 
 export function toEntry(observation: Observation, now: Date): InventoryEntry {
-  const { kind, certificate } = observation;
-  return certificate === undefined
-    ? { ...observation, standing: 'unknown', dueAt: undefined }
-    : { ...observation, standing: standingOf(kind, certificate, now), dueAt: dueTime(kind, certificate) };
+  const { kind, certificate, dueFrom } = observation;
+  if (certificate === undefined) return { ...observation, standing: 'unknown', dueAt: undefined };
+  const dueAt = dueFrom ?? dueTime(kind, certificate);
+  const standing = standingOf(kind, certificate, now);
+  return { ...observation, standing: standing === 'current' && now >= dueAt ? 'due' : standing, dueAt };
 }
 
 export const needsRenewal = ({ standing }: Pick<InventoryEntry, 'standing'>): boolean =>

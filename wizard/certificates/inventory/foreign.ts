@@ -54,9 +54,12 @@ export async function observeForeignMember(
     ownWay === undefined || (await needsCaImport(plan, dir))
       ? { member, renewedBy: 'other-tool', next: otherWay }
       : { member, renewedBy: folder === undefined ? 'administrator' : 'upkeep', next: ownWay };
-  const served = (await fetchServedCertificates(member, signal)).map(
-    (each): Observation => ({ ...each, ...renewal, kind: 'served' }),
-  );
+  // A single member often has the default peer URL, without TLS.
+  const isUsed = ({ name, certificate }: Pick<Observation, 'name' | 'certificate'>): boolean =>
+    plan.members.length > 1 || certificate !== undefined || !name.endsWith('/peer');
+  const served = (await fetchServedCertificates(member, signal))
+    .filter(isUsed)
+    .map((each): Observation => ({ ...each, ...renewal, kind: 'served' }));
   if (folder === undefined) return served;
   const files = await openRootShell(plan, member, context, mayAsk)
     .then((shell) => readKubeadmFiles(shell, folder, member, signal))

@@ -11,6 +11,7 @@ import { controlPlaneCopiesInUse } from '../../workspace/control-plane.js';
 import { issuedFolder, kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 import { dueTime, type InventoryContext, type InventoryEntry, type Observation, parseValidity } from './entry.js';
+import { observeFound } from './found.js';
 import { unobserved } from './unobserved.js';
 
 /** Shorter certificates are for one job, or for the probes of a CA rotation. */
@@ -29,7 +30,7 @@ function* selectRecent(ledgers: readonly Ledger[], now: Date): Generator<LedgerE
   for (const entry of selectFromLedgers(ledgers, { now, states: ['expired'], reverse: true })) {
     count += 1;
     if (count > maxExpiredEntries || Date.parse(entry.notAfter) + monthMs < now.getTime()) return;
-    if (lifetimeOf(entry) > monthMs) yield entry;
+    if (lifetimeOf(entry) > monthMs || entry.foundAt !== undefined) yield entry;
   }
 }
 
@@ -118,9 +119,13 @@ function observeCrl(ledger: Ledger, ca: InventoryEntry | undefined, { now }: Inv
   ];
 }
 
-function groupByHolder(plan: Plan, ledgers: readonly Ledger[], now: Date): Iterable<readonly LedgerEntry[]> {
+function groupByHolder(
+  plan: Plan,
+  ledgers: readonly Ledger[],
+  entries: readonly LedgerEntry[],
+): Iterable<readonly LedgerEntry[]> {
   const groups = new Map<string, LedgerEntry[]>();
-  for (const entry of selectRecent(ledgers, now)) {
+  for (const entry of entries) {
     const isCa = entry.profile === 'root' || entry.profile === 'intermediate';
     if (isCa || lifetimeOf(entry) < minLifetimeMs || isFromPortal(plan, ledgers, entry)) continue;
     const group = groups.get(holderOf(entry)) ?? [];
@@ -165,10 +170,16 @@ export async function observeLedger(
     return [...copies.values(), ...singles];
   }
 
-  return withDirLedgers(context, (ledgers) => [
-    ...observeCrl(ledgers[0], inDir[0], context),
-    ...[...groupByHolder(plan, ledgers, now)].flatMap((group) => observeHolder(ledgers, group)),
-  ]).catch((error: unknown): Observation[] => [
+  return withDirLedgers(context, async (ledgers) => {
+    const recent = [...selectRecent(ledgers, now)];
+    const issued = recent.filter(({ foundAt }) => foundAt === undefined);
+    const found = recent.filter(({ foundAt, serial }) => foundAt !== undefined && !files.has(serial));
+    return [
+      ...observeCrl(ledgers[0], inDir[0], context),
+      ...[...groupByHolder(plan, ledgers, issued)].flatMap((group) => observeHolder(ledgers, group)),
+      ...(await observeFound(plan, ledgers, found, now)),
+    ];
+  }).catch((error: unknown): Observation[] => [
     {
       ...unobserved(error),
       kind: 'single',

@@ -3,6 +3,7 @@ import { ClusterError } from '#cluster';
 import { ensureFolder, parseCertificate, privateMode, publicMode, readClientFiles, writeNewFile } from '#pki';
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { importCaHistory } from '../../certificates/earlier.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
@@ -74,6 +75,8 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
       printDoctorFindings(terminal, unsafe);
     }
     sayWritten(context, plan, leftOut);
+    if (given.cacert !== undefined)
+      for (const line of await importCaHistory(context, plan, given.cacert)) terminal.say(line);
     if (lostNames.length > 0)
       terminal.say(
         `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,

@@ -1,4 +1,4 @@
-import type { EtcdClient } from '#cluster';
+import type { EtcdClient, MemberInfo } from '#cluster';
 import { parseServedChain } from '#pki';
 import { readAccess } from '../../access/live.js';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
@@ -6,6 +6,7 @@ import { endpointText } from '../../certificates/verify/live.js';
 import { type DoctorFinding, doctorErrorFinding } from '../../doctor/finding.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
+import { hostOfUrl, httpsPortOf, httpsUrl, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { EngineName } from '../../plan/plan.js';
 import { type Endpoint, type HealthResponse, requestHealth, tlsHandshake } from '../../store/handshake.js';
 import type { TlsCredentials } from '../../store/pages.js';
@@ -33,13 +34,30 @@ export async function inspectRunningMembers(
   const members = await client.memberList({ signal, serializable: true });
   // A member that never started has no name and no client URLs.
   const started = members.filter(({ name }) => name !== '');
-  return mapConcurrent(started, async (member): Promise<RunningMember> => {
+  return mapConcurrent(started, async (listed): Promise<RunningMember> => {
+    const member = { ...listed, clientUrls: usableClientUrls(listed, started.length === 1 ? client.endpoints : []) };
     const [endpoint] = secured(member.clientUrls);
     if (endpoint === undefined) return { ...member, served: undefined };
     const { chain } = await tlsHandshake({ endpoint, signal });
     const ders = chain.map(({ raw }) => raw);
     return { ...member, served: ders.length === 0 ? undefined : parseServedChain(ders, endpointText(endpoint))[0] };
   });
+}
+
+/**
+ * Tutorials often advertise 0.0.0.0, or leave localhost. Such a member is reached at the host of its peer URL.
+ * @param given the endpoints at which it has responded, if it is the only member
+ */
+function usableClientUrls({ clientUrls, peerUrls }: MemberInfo, given: readonly string[]): readonly string[] {
+  const hostOf = (url: string): string => hostOfUrl(new URL(url));
+  const isRemote = (url: string): boolean => !isUnspecified(hostOf(url)) && !isLoopback(hostOf(url));
+  const isSecure = (url: string): boolean => url.startsWith('https:');
+  const secure = clientUrls.filter(isSecure);
+  if (secure.some(isRemote)) return secure.filter(isRemote);
+  const [peer] = peerUrls;
+  const usable = given.some(isSecure) ? given.filter(isSecure) : secure;
+  if (usable.length === 0 || peer === undefined) return clientUrls;
+  return usable.map((url) => (isUnspecified(hostOf(url)) ? httpsUrl(hostOf(peer), httpsPortOf(new URL(url))) : url));
 }
 
 const secured = (urls: readonly string[]): readonly Endpoint[] =>

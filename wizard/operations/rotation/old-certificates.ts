@@ -20,12 +20,13 @@ export async function findUnreplacedCertificates(plan: Plan, dir: string, now: D
     const authority = await readCertificate(join(dir, folder, authorityFiles.certificate));
     const search = (old: Ledger, current: Ledger): LedgerEntry[] =>
       [...old.select({ now, states: ['issued'] })].filter((entry) => {
-        if (isAuthority(entry) || isServer(plan, entry) || isShortLived(entry)) return false;
+        const isFound = entry.foundAt !== undefined;
+        if (isAuthority(entry) || (!isFound && (isServer(plan, entry) || isShortLived(entry)))) return false;
         if (current.revocationOf(entry.serial) !== undefined) return false;
         const pem = old.certificateOf(entry.serial);
-        if (pem !== undefined && !isSignedBy({ pem }, authority)) return false;
+        if (!isFound && pem !== undefined && !isSignedBy({ pem }, authority)) return false;
         // A user may have further certificates, for keys that are not in the client kit.
-        const needsSameKey = !keysChange && kitUsersOf(plan).some(({ name }) => name === entry.subject);
+        const needsSameKey = isFound || (!keysChange && kitUsersOf(plan).some(({ name }) => name === entry.subject));
         return !successorsOf(entry, current, now).some(
           ({ serial }) => !needsSameKey || mayHaveSameKey(pem, current.certificateOf(serial)),
         );

@@ -4,7 +4,7 @@ import { isSignedBy, readCertificates, readText } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
-import { clientUrl, type Member, peerUrl, rootUserAndRole } from '../../plan/plan.js';
+import { type Member, peerUrl, rootUserAndRole } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../store/handshake.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
@@ -45,15 +45,9 @@ export async function checkTakeOver(
     throw new WizardError('host-unfit', what, { hint });
   }
   for (const { member } of foreign) {
-    const urls = live.find(({ name }) => name === member.name)?.clientUrls ?? [];
-    const others = urls.filter((url) => url !== clientUrl(member));
-    if (others.length > 0)
-      say(
-        `warning: ${member.name} will be reached at ${clientUrl(member)}, and maybe no longer at ${others.join(', ')}`,
-      );
     const { error } = await requestHealth({ endpoint: { host: member.host, port: member.clientPort }, signal });
     if (error === undefined)
-      say(`warning: ${member.name} will reject clients without a certificate, which it accepts now`);
+      say(`warning: ${member.name} will reject clients without a certificate of its CA, which it accepts now`);
   }
 }
 
@@ -66,6 +60,8 @@ async function peerFinding(
   const known = live.find(({ name }) => name === member.name);
   const [url] = known?.peerUrls ?? [];
   if (url === undefined) return 'the cluster has no member with this name';
+  // It has no peers, and the rollout updates its URL.
+  if (live.length === 1) return undefined;
   if (url.startsWith('http:')) return `the other members connect to it without TLS, at ${url}`;
   if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
   const endpoint = { host: member.host, port: member.peerPort };

@@ -4,6 +4,7 @@ import { readText } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { readAccess } from '../../../access/live.js';
 import { toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { recordFoundCertificates } from '../../../certificates/earlier.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { clientRoles, distinctClients, readClientCertificates } from '../../../operations/adopt/clients.js';
@@ -43,6 +44,7 @@ export async function confirmLockout(
   );
   const clients = distinctClients([...(await recordedClients(dir)), ...named]);
   if (named.length > 0) await recordClients(dir, clients);
+  await recordFoundCertificates(plan, dir, context.now());
   const [live, declared] = [await readAccess(client, signal), toUsersAndRoles(plan.access)];
   terminal.say('with auth enabled, a client needs a user with the common name of its certificate, and a role');
   for (const each of clients) {

@@ -1,14 +1,16 @@
 // The commands for CAs that were created elsewhere, or whose root is kept there.
 
 import { join } from 'node:path';
-import { authorityFiles, isTokenUri, pathExists } from '#pki';
+import { authorityFiles, emptyCrlNote, isTokenUri, pathExists } from '#pki';
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
+import { importCaHistory } from '../../../certificates/earlier.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { hasCluster } from '../../../plan/plan.js';
 import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
-import { openDirAuthority } from '../../../workspace/authority.js';
+import { isAdopted } from '../../../workspace/adoption.js';
+import { openDirAuthority, withDirLedger } from '../../../workspace/authority.js';
 import { pkiFolder, planFile } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
@@ -24,8 +26,15 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   const { certificates, key, passphrase: own } = await readSuppliedCa(context, given.certificate, given);
   await requireAdoptedCa(dir, certificates);
   const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
-  const notes = await importCa(context, { certificates, key, passphrase }, await checksOf(context, given));
-  for (const note of notes) terminal.say(`note: ${note}`);
+  const checks = await checksOf(context, given);
+  const notes = await importCa(context, { certificates, key, passphrase }, checks);
+  const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
+  // A takeover imports the list that the members use.
+  const keepsCrl =
+    (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dir))) ||
+    (await withDirLedger(context, (ledger) => ledger.revocations().size > 0));
+  for (const note of notes) if (!keepsCrl || note !== emptyCrlNote) terminal.say(`note: ${note}`);
+  for (const line of history) terminal.say(line);
   const [{ commonName, notAfter }] = certificates;
   const certificate = join(folder, authorityFiles.certificate);
   if (given.json === true) terminal.json({ certificate, commonName, notAfter, encrypted: passphrase !== undefined });

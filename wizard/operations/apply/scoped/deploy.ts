@@ -11,6 +11,7 @@ import { adoptedMembers } from '../../../workspace/adoption.js';
 import type { Session } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace/workspace.js';
 import { reopenWorkspace } from '../../../workspace/workspace.js';
+import { deployWithTakeover } from '../../adopt/takeover/takeover.js';
 import { warnOfOpenConnections } from '../../credentials/connections.js';
 import { printPendingHostChanges } from '../../deliveries/certificates.js';
 import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
@@ -61,10 +62,14 @@ async function writeFiles(
 
 export async function deployPlan(before: Workspace, options: DeployPlanOptions): Promise<void> {
   const { dryRun = false, onlyCertificates = false, replaceCa = false } = options;
-  const workspace = await writeFilesToDeploy(before, { ...options, deletesUsers: !options.keepAccess });
-  const { plan, dir, runtime } = workspace;
-  if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
-  const deployment = await deploy(workspace, options);
+  const written = await writeFilesToDeploy(before, { ...options, deletesUsers: !options.keepAccess });
+  const { dir, runtime } = written;
+  if (replaceCa && !dryRun) await importOtherCaRevocations(written);
+  const takesOver =
+    !onlyCertificates && runtime.layout.hasMemberFiles && (await runtime.driver.foreignMembers(dir)).length > 0;
+  const deployment = await (takesOver ? deployWithTakeover : deploy)(written, options);
+  const workspace = takesOver ? await reopenWorkspace(written) : written;
+  const { plan } = workspace;
   options.onDeployed(deployment);
   const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
   if (dryRun && !onlyCertificates && (await runtime.driver.isManaged(dir))) await printPendingAccess(workspace, plan);

@@ -1,0 +1,110 @@
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { findInPath } from '../../wizard/system/find-in-path.js';
+import { temporaryFolder } from '../certificates.js';
+import { OpensslCa } from '../openssl-ca.js';
+import { eventually } from './node.js';
+import { adminIn, withCommandHost } from './quorate.js';
+import type { Server } from './servers.js';
+import { bootServers, onServersWith } from './servers.js';
+import { refused, stateOf } from './site.js';
+import type { TakeoverCase } from './takeover-cases.js';
+import { clients, quickStartUnit, secondAddress, takeoverCases, unitPath } from './takeover-cases.js';
+
+const { serial } = onServersWith('etcdctl', 'openssl', 'curl');
+
+/** Starts the cluster, adopts it, and imports its CA. The CRL is only on the hosts. */
+async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<TakeoverCase, 'count' | 'files'>) {
+  t.timeout(600_000);
+  const booted = count === 1 ? await bootServers(t, 1) : await bootServers(t, 3);
+  const { servers } = booted;
+  const [first] = servers;
+  const folder = await temporaryFolder(t);
+  const [ca, other] = [new OpensslCa(join(folder, 'ca')), new OpensslCa(join(folder, 'other'), 'other-ca')];
+  const names = servers.map(({ name, address }) => `DNS:${name},IP:${address}`).join(',');
+  ca.issue('server', { names: `${names},IP:${secondAddress},IP:127.0.0.1` });
+  for (const name of ['admin', 'app', 'revoked']) ca.issue(name);
+  other.issue('stranger');
+  ca.revoke('revoked', other.path('revoked.crl'));
+  await writeFile(other.path('both.crt'), await Promise.all([ca, other].map((each) => readFile(each.path('ca.crt')))));
+  await first.run(`ip address add ${secondAddress}/16 dev host0`);
+  const cluster = servers.map(({ name, address }) => `${name}=https://${address}:2380`).join(',');
+  for (const server of servers) {
+    for (const each of [other, ca]) await cp(each.folder, join(server.disk, 'etc/etcd'), { recursive: true });
+    await cp((await findInPath('etcd')) ?? '', join(server.disk, 'usr/local/bin/etcd'));
+    for (const [path, text] of Object.entries(files(server, cluster))) {
+      await mkdir(dirname(join(server.disk, path)), { recursive: true });
+      await writeFile(join(server.disk, path), text);
+    }
+    await server.run('systemctl daemon-reload; systemctl start etcd');
+  }
+  await cp((await findInPath('etcdctl')) ?? '', join(first.disk, 'etc/etcd/etcdctl'));
+  await eventually(() => first.run(`cd /etc/etcd; ${clients.app.replace('/app/a b', '/kept yes')}`), 60);
+  const admin = await adminIn(t, withCommandHost(t, booted));
+  const adopted = await admin.quorate('adopt', '--endpoints', `https://${first.address}:2379`, ...ca.options('admin'));
+  t.is(adopted.code, 2, adopted.stderr);
+  await admin.done('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
+  await admin.done('apply');
+  return { admin, first, readPlan: () => readFile(join(admin.dir, 'quorate.yaml'), 'utf8') };
+}
+
+async function workingClients(server: Server): Promise<string[]> {
+  const attempts = Object.entries(clients).map(([name, line]) => `(${line} >/dev/null 2>&1 && echo ${name}) &`);
+  return (await server.run(`cd /etc/etcd; ${attempts.join(' ')} wait`)).trim().split('\n').sort();
+}
+
+for (const each of takeoverCases)
+  serial(`every client keeps working or is named, and none gains access: ${each.title}`, async (t) => {
+    const { kept, lost = {}, variables = [], warnings = [] } = each;
+    const { admin, first, readPlan } = await adoptOnServers(t, each);
+    t.deepEqual(await workingClients(first), [...kept, ...Object.keys(lost)].sort());
+    await admin.done('cert', 'renew', '--check');
+
+    const plan = await readPlan();
+    const { stderr } = await admin.quorate('deploy');
+    t.regex(stderr, /no terminal to ask on, so nothing was changed/);
+    const expected = [...Object.values(lost), ...warnings];
+    for (const warning of expected) t.regex(stderr, warning);
+    const unexpected = (stderr.match(/(h1|default) (loses|will) .*/g) ?? []).filter(
+      (line) => !expected.some((warning) => warning.test(line)),
+    );
+    t.deepEqual(unexpected, []);
+    t.notRegex(stderr, /top-secret/);
+    t.is(await readPlan(), plan);
+
+    await admin.done('deploy', '--yes');
+    t.deepEqual(await workingClients(first), kept.toSorted());
+    const environment = (await first.run('cat /proc/$(pidof etcd)/environ')).split('\0');
+    for (const variable of ['ETCD_INITIAL_CLUSTER_TOKEN=etcd', ...variables])
+      t.true(environment.includes(variable), variable);
+    t.is((await admin.quorate('kv', 'get', '/kept')).stdout, '/kept\nyes\n');
+    t.regex(await admin.done('deploy'), /: up to date\n/);
+  });
+
+serial('an unreadable unit or CRL, or a restriction that would be lost, stops the takeover', async (t) => {
+  const { admin, first, readPlan } = await adoptOnServers(t, {
+    count: 1,
+    files: () => ({ [unitPath]: quickStartUnit('--client-crl-file /etc/etcd/revoked.crl') }),
+  });
+  const plan = await readPlan();
+  const crl = '/etc/etcd/revoked.crl';
+  const restrict = `sed -i 's/--data-dir/--client-cert-allowed-hostname h1 &/' ${unitPath}`;
+  for (const [path, damage, message] of [
+    [crl, `echo damaged >${crl}`, /--client-crl-file \/etc\/etcd\/revoked\.crl can't be read/],
+    [crl, `rm ${crl}`, /revoked\.crl can't be read.*no such file/],
+    [unitPath, `rm ${unitPath}`, /the unit etcd\.service can't be read/],
+    [unitPath, `echo damaged >${unitPath}`, /etcd\.service is missing, or has no \[Service\]/],
+    [
+      unitPath,
+      `${restrict}; systemctl daemon-reload; systemctl restart etcd; until ls -l /proc/$(pidof etcd)/fd | grep -q snap/db; do sleep 0.1; done`,
+      /would admit the clients that --client-cert-allowed-hostname rejects/,
+    ],
+  ] as const) {
+    await first.run(`cp ${path} /root/saved; ${damage}`);
+    const before = await stateOf(first);
+    t.regex(await refused(t, admin, 'deploy', '--yes'), message);
+    t.deepEqual([await stateOf(first), await readPlan()], [before, plan]);
+    await first.run(`cp /root/saved ${path}`);
+  }
+});

@@ -1,0 +1,63 @@
+// Certificates that an imported CA has issued without Quorate. Their keys are not in DIR, and nothing renews them.
+
+import type { Certificate, Ledger, LedgerEntry } from '#pki';
+import { dayMs, haveSameKey, isNonRegularFile, readCertificates } from '#pki';
+import { command } from '../../errors/hints.js';
+import { mapConcurrent } from '../../execution/concurrent.js';
+import type { Plan } from '../../plan/plan.js';
+import { kitUsersOf } from '../../plan/plan.js';
+import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
+import type { Observation } from './entry.js';
+import { parseValidity } from './entry.js';
+
+/** Whatever its lifetime, because a person has to replace it. */
+const noticeMs = 30 * dayMs;
+
+/** The certificate that has replaced it in its file. */
+async function readRenewal({ foundAt = '', subject, notAfter }: LedgerEntry): Promise<Certificate | undefined> {
+  if (await isNonRegularFile(foundAt).catch(() => true)) return undefined;
+  const [present] = await readCertificates(foundAt).catch(() => []);
+  return present?.commonName === subject && present.notAfter > new Date(notAfter) ? present : undefined;
+}
+
+function isKeyRecertified(ledgers: readonly Ledger[], { serial, subject, notAfter }: LedgerEntry, now: Date): boolean {
+  const own = findCertificatePem(ledgers, serial);
+  return [...selectFromLedgers(ledgers, { now, subject, states: ['issued'] })].some((other) => {
+    const pem = other.notAfter > notAfter ? findCertificatePem(ledgers, other.serial) : undefined;
+    return pem !== undefined && own !== undefined && haveSameKey({ pem }, { pem: own });
+  });
+}
+
+export async function observeFound(
+  plan: Plan,
+  ledgers: readonly Ledger[],
+  entries: readonly LedgerEntry[],
+  now: Date,
+): Promise<Observation[]> {
+  // One that had expired before it was found has no client.
+  const used = entries.filter(({ at, notAfter }) => at < notAfter);
+  const observed = await mapConcurrent(used, async (entry): Promise<Observation[]> => {
+    const renewal = await readRenewal(entry);
+    if (renewal !== undefined && findCertificatePem(ledgers, renewal.serial) !== undefined) return [];
+    const certificate = renewal ?? { serial: entry.serial, ...parseValidity(entry) };
+    const name = ledgerEntryName(entry);
+    const replace = kitUsersOf(plan).some((user) => user.name === name)
+      ? `give its client the kit in users/${name}`
+      : `${command('user add', name, '--role', 'ROLE')} creates a kit for its client`;
+    return [
+      {
+        kind: 'single',
+        name: `ledger/${entry.profile}/${name}/${entry.serial}`,
+        title: `the certificate of ${name} (${entry.foundAt})`,
+        where: `serial ${certificate.serial}`,
+        certificate,
+        dueFrom: new Date(+certificate.notAfter - noticeMs),
+        renewedBy: 'administrator',
+        next: `${replace}; once it is no longer used: ${command('cert revoke', entry.serial)}`,
+        // Members' certificates are observed at their ports, but a client may share one.
+        advisory: entry.profile === 'server' || isKeyRecertified(ledgers, entry, now),
+      },
+    ];
+  });
+  return observed.flat();
+}
