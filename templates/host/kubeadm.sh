@@ -5,6 +5,7 @@ manifest=$4/etcd.yaml
 stopped=${4%/*}/etcd.yaml.stopped
 . ./common.sh
 . ./data.sh
+. ./pods.sh
 
 # Prints the member's state in one line, and then its manifest. DATA is not known yet.
 inspect() {
@@ -16,11 +17,9 @@ inspect() {
 
 stop() {
   [ ! -e "$manifest" ] || mv "$manifest" "$stopped"
-  for _ in $(seq 100); do
-    listens || return 0
-    sleep 1
-  done
-  fail "the kubelet did not stop etcd within 100 s; its manifest is now $stopped"
+  # kubeadm names the member after its node.
+  node=$(sed -n 's/^ *- --name=//p' "$stopped")
+  await_pod_exit "^etcd-$node\$" || fail "the kubelet did not stop etcd within 100 s; its manifest is now $stopped"
 }
 
 start() { [ -e "$manifest" ] || mv "$stopped" "$manifest"; }

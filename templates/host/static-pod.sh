@@ -12,6 +12,9 @@ repository=localhost/$prefix
 uploaded_image=/var/lib/$prefix-image.tar
 # While an upgrade is unconfirmed: the manifest that ran before it, and the name of its image if that was uploaded.
 previous=$ready/.previous
+# The kubelet appends the node's name.
+pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
+. ./pods.sh
 . ./facts.sh
 . ./data.sh
 . ./owner.sh
@@ -20,9 +23,6 @@ previous=$ready/.previous
 runtime_tools() { echo xargs; }
 
 release_folders() { echo /var/lib; }
-
-# containerd, or else CRI-O, which shares its images with podman.
-has_containerd() { [ -S /run/containerd/containerd.sock ]; }
 
 ctr_images() { ctr --namespace k8s.io images "$@"; }
 
@@ -62,7 +62,6 @@ runtime_facts() {
 
 # The newest log file. The kubelet begins one for each start of the container.
 log_file() {
-  pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
   find "/var/log/pods/kube-system_$pod"-*/"$command" -name '*.log' -exec ls -tr {} + 2>/dev/null | tail -n 1
 }
 
@@ -136,11 +135,7 @@ stop() {
   if [ -e "$uploaded_manifest" ]; then rm -f "$active_manifest"
   elif [ -e "$active_manifest" ]; then public_folder "$ready"; mv "$active_manifest" "$uploaded_manifest"
   fi
-  for _ in $(seq 50); do
-    listens || return 0
-    sleep 1
-  done
-  fail "the kubelet did not stop the pod within 50 s"
+  await_pod_exit "^$pod-" || fail "the kubelet did not stop the pod within 100 s"
 }
 
 own_data() { chown -R root:root "$data"; }

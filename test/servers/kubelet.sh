@@ -2,6 +2,7 @@
 # A host that runs pods, for node.ts: in the present network, with sshd, containerd and a kubelet.
 #   kubelet.sh run FOLDER   until it is killed. Prints the host key. The key in FOLDER/key signs in.
 #   kubelet.sh run FOLDER VERSION   the same with the images of a control plane. Its kubelet starts once /run/join exists.
+#   kubelet.sh attach FOLDER ADDRESS   like run, in a network namespace of its own on the bridge
 #   kubelet.sh clean        removes the control groups of the pods, when it was killed
 set -eu
 if [ "$1" = clean ]; then
@@ -16,12 +17,22 @@ if [ "$1" = clean ]; then
   done
   exit
 fi
+if [ "$1" = attach ]; then
+  exec unshare --net sh -ec '
+    ip link add host0 type veth peer name "node${2##*.}" netns /proc/self/fd/8
+    nsenter --net=/proc/self/fd/8 ip link set "node${2##*.}" master bridge up
+    ip address add "$2/16" dev host0
+    ip link set lo up
+    ip link set host0 up
+    ip route add default via 10.78.0.1
+    exec sh "$0" run "$1" 8<&-' "$0" "$2" "$3" 8</proc/self/ns/net
+fi
 folder=$2 disk=$2/kubelet version=${3:-}
 components=${version:+kube-apiserver kube-controller-manager kube-scheduler}
 kubelet=$(command -v kubelet)
 
 # This machine's own system, with changes that are kept in memory, and nothing of its own in these folders.
-mkdir "$disk"
+mkdir -p "$disk"
 mount -t tmpfs disk "$disk"
 mkdir "$disk/changes" "$disk/work" "$disk/root"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$disk/changes,workdir=$disk/work" "$disk/root"

@@ -19,20 +19,42 @@ export const nodeAddress = '10.78.0.1';
 
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'>;
 
-/** @param version of Kubernetes; without it the kubelet runs without an API server */
-export async function startKubelet(t: ExecutionContext, { admin, sshConfig }: Network, version = ''): Promise<void> {
+async function startHost(
+  t: ExecutionContext,
+  { admin, sshConfig }: Network,
+  address: string,
+  version = '',
+): Promise<void> {
   const folder = dirname(sshConfig);
   const namespaces = ['--mount', '--pid', '--fork', '--kill-child', '--propagation=private'];
-  const [program, args] = admin('unshare', ...namespaces, 'sh', script, 'run', folder, version);
+  const words = address === nodeAddress ? ['run', folder, version] : ['attach', folder, address];
+  const [program, args] = admin('unshare', ...namespaces, 'sh', script, ...words);
   const host = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = once(host, 'exit');
   t.teardown(async () => {
     host.kill('SIGKILL');
     await ended;
-    await execute('sh', [script, 'clean']);
   });
   const [key] = await once(createInterface({ input: host.stdout }), 'line');
-  await appendFile(join(folder, 'known_hosts'), `${nodeAddress} ${key}\n`);
+  await appendFile(join(folder, 'known_hosts'), `${address} ${key}\n`);
+}
+
+/** Teardowns run in reverse order, so call this first. */
+const removeControlGroupsLater = (t: ExecutionContext): void =>
+  t.teardown(async () => void (await execute('sh', [script, 'clean'])));
+
+/** @param version of Kubernetes; without it the kubelet runs without an API server */
+export function startKubelet(t: ExecutionContext, network: Network, version = ''): Promise<void> {
+  removeControlGroupsLater(t);
+  return startHost(t, network, nodeAddress, version);
+}
+
+/** Hosts with a kubelet each, and no API server. @returns their addresses */
+export async function startKubelets(t: ExecutionContext, network: Network, count: number): Promise<readonly string[]> {
+  removeControlGroupsLater(t);
+  const addresses = Array.from({ length: count }, (_, at) => `10.78.0.${101 + at}`);
+  for (const address of addresses) await startHost(t, network, address);
+  return addresses;
 }
 
 const components = ['kubeadm', 'kubectl', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];

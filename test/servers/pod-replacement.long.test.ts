@@ -1,0 +1,33 @@
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { startKubelets } from './node.js';
+import { adminIn, withCommandHost } from './quorate.js';
+import { bootServers, onServersWith } from './servers.js';
+
+const execute = promisify(execFile);
+const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'etcdctl');
+
+onKubelet.test('running members of three static pods are replaced five times in a row', async (t) => {
+  t.timeout(1_800_000);
+  const network = await bootServers(t, 0);
+  const addresses = await startKubelets(t, network, 3);
+  const { dir, done } = await adminIn(t, withCommandHost(t, network));
+  const members = addresses.map((host, at) => `{ name: m${at + 1}, host: ${host} }`);
+  const plan = `version: 1\ncluster: { name: demo, run: static-pod }\nmembers: [${members.join(', ')}]\n`;
+  await writeFile(join(dir, 'quorate.yaml'), plan);
+  await done('deploy', '--yes');
+  const etcdctl = async (words: string): Promise<string> =>
+    (await execute(...network.admin('sh', '-c', `. ${dir}/users/root/root.env; etcdctl ${words}`))).stdout;
+  await etcdctl('put kept yes');
+  const ids = new Set<string>();
+  for (const name of ['m2', 'm2', 'm1', 'm3', 'm2']) {
+    await done('member', 'replace', name, '--yes');
+    const voters = (await etcdctl('member list')).match(/^\w+(?=, started, .*, false$)/gm) ?? [];
+    t.is(voters.length, 3);
+    for (const id of voters) ids.add(id);
+  }
+  t.is(ids.size, 7);
+  t.is(await etcdctl('get kept'), 'kept\nyes\n');
+});
