@@ -14,3 +14,5 @@ export { ClusterError } from './errors.js';
 export { preloadLazyModules } from './member/late-code.js';
 export { openLogger } from './member/logs/log-outputs.js';
 export { Member, type MemberOptions } from './member/member.js';
+export { readTlsPair } from './tls/pair.js';
+export { defaultTlsProtocol } from './tls/protocol.js';

@@ -147,7 +147,7 @@ export function earlyExpiryWarnings(
     Math.min(...certificatesOf(chain).map(({ notAfter }) => +notAfter));
   if (expiryOf(next) >= Math.min(expiryOf(present), +now + plan.pki.certDays * dayMs)) return [];
   const day = new Date(expiryOf(next)).toISOString().slice(0, 10);
-  return [`the new CA expires on ${day}, before the present one, and a rotation can't be undone`];
+  return [`the new CA expires on ${day}, before the present one, and a finished rotation can't be undone`];
 }
 
 /** Whether Quorate has created the root of DIR's signing CA. */

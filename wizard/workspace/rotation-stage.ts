@@ -15,6 +15,8 @@ import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFol
  * | leaves-replaced | pki               | pki-old; pki after --finish | pki, pki-old  | pki, pki-old     |
  * | old-dropped     | pki               | pki                         | pki           | pki, pki-dropped |
  *
+ * `--cancel` returns to both-trusted, and then moves the new CA to pki-dropped.
+ *
  * If `--new-keys` is added in leaves-replaced, the new CA may have leaked too. The rotation then passes through both-trusted once more,
  * after which that CA is in pki-interim, and trusted for as long as pki-old is.
  */
@@ -43,6 +45,8 @@ export async function finishCaSwap(dir: string): Promise<void> {
 
 /** Makes the next CA the signing one. Needs DIR's lock. */
 export async function promoteNextCa(dir: string): Promise<void> {
+  // Left if a cancellation was interrupted, and the rotation resumed instead.
+  await rm(join(dir, nextPkiFolder, 'cancelled' satisfies Marker), { force: true });
   await moveWithinDir(dir, pkiFolder, (await isThere(dir, oldPkiFolder)) ? interimPkiFolder : oldPkiFolder);
   await moveWithinDir(dir, nextPkiFolder, pkiFolder);
 }
@@ -91,6 +95,7 @@ export async function trustBundlePath(dir: string): Promise<string> {
 
 const markers = {
   'signs-servers': 'This CA signs server certificates until quorate cert rotate-ca --finish.\n',
+  cancelled: 'The rotation to this CA was cancelled.\n',
   leaked: 'quorate cert rotate-ca --new-keys replaces this CA and every key that it certified.\n',
 } as const;
 type Marker = keyof typeof markers;

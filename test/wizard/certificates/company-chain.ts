@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { CompanyPki } from '../../company-pki.js';
-import { plannedCluster } from '../run/cluster.js';
+import { type ClusterOptions, plannedCluster } from '../run/cluster.js';
 import { verifyServedChains } from './company-guide.js';
 import { canWrite, copyKit, exits } from './kit-copies.js';
 
@@ -19,7 +19,7 @@ function createChain(pki: CompanyPki, levels: number): string {
   return issuer;
 }
 
-interface ChainOptions {
+interface ChainOptions extends Pick<ClusterOptions, 'engine'> {
   readonly count: number;
   /** The number of CAs, including the root and Quorate's, before and after the rotation. */
   readonly levels: number;
@@ -28,7 +28,7 @@ interface ChainOptions {
 
 /** Starts members with a requested CA, rotates to an imported one, and restarts them. */
 export async function rotateBetweenChains(t: ExecutionContext, options: ChainOptions): Promise<void> {
-  const cluster = await plannedCluster(t, { count: options.count });
+  const cluster = await plannedCluster(t, options);
   const pki = new CompanyPki(cluster.at('..'));
   const run = (...words: string[]) => exits(t, cluster, 0, ...words);
   const root = ['--root', pki.path('chain.crt')];

@@ -32,3 +32,13 @@ serial('running etcd members move to a CA that forbids the default name of peers
 serial('three members start with four levels of CAs, and rotate to three', (t) =>
   rotateBetweenChains(t, { count: 3, levels: 4, nextLevels: 3 }),
 );
+
+for (const engine of ['included', 'etcd'] as const)
+  for (const levels of [2, 3, 4]) {
+    serial(`the guide's commands work with ${levels} levels of CAs: ${engine}`, (t) =>
+      followCompanyGuide(t, { engine }, levels),
+    );
+    serial(`a requested CA works with ${levels} levels of CAs: ${engine}`, (t) =>
+      rotateBetweenChains(t, { engine, count: 1, levels, nextLevels: levels === 4 ? 2 : levels + 1 }),
+    );
+  }

@@ -57,12 +57,25 @@ function keepWriting(t: ExecutionContext, { members }: TestCluster, kit: string)
   return stop;
 }
 
+/** As the guide says for deeper hierarchies, root.crt then has all of the company's CAs. The lowest one signs. */
+function addIssuingCas(pki: CompanyPki, count: number): void {
+  for (let below = count; below > 0; below--) {
+    pki.issue('level', { commonName: `level-${below}`, pathLength: below + 1 });
+    writeFileSync(
+      pki.path('root.crt'),
+      Buffer.concat(['level.crt', 'root.crt'].map((name) => readFileSync(pki.path(name)))),
+    );
+    cpSync(pki.path('level.key'), pki.path('root.key'));
+  }
+}
+
 /** Executes the commands of docs/company-ca.md, with an invited user and a client that keeps writing. */
-export async function followCompanyGuide(t: ExecutionContext, options: ClusterOptions): Promise<void> {
+export async function followCompanyGuide(t: ExecutionContext, options: ClusterOptions, levels = 2): Promise<void> {
   const cluster = await plannedCluster(t, options);
   const port = await freePort();
   cluster.writePlan((text) => `${text}portal: { host: 127.0.0.1, port: ${port} }\n`);
   const pki = new CompanyPki(cluster.at('..'));
+  addIssuingCas(pki, levels - 2);
   pki.issue('issuing', { serial: 0x1000 });
   pki.issue('next', { serial: 0x1001 });
   writeFileSync(pki.path('password.txt'), 'secret\n');

@@ -50,7 +50,7 @@ test('a CA is rotated in stages, after which its certificates are rejected', asy
   t.true(await isAdmitted(cluster, kitOf(cluster, 'app')));
   t.regex(
     (await cluster.run(['doctor'])).stdout,
-    /rotation is not finished\n.*can't be cancelled.*\n.*rotate-ca --finish/,
+    /rotation is not finished\n.*abandon it with --cancel.*\n.*rotate-ca --finish/,
   );
 
   const second = await cluster.run(['cert', 'rotate-ca', '--finish']);

@@ -111,7 +111,7 @@ export const rotation = (stage: RotationStage): MenuTask => ({
   label: stage === 'none' ? 'rotate the CA' : 'continue the CA rotation',
   description: 'replaces the CA and all certificates while the cluster keeps running',
   questions: stage === 'leaves-replaced' ? [finishing] : [],
-  confirmation: 'here',
+  confirmation: stage === 'none' ? 'by the command' : 'here',
   command: ({ how }) => ['cert', 'rotate-ca', ...(how === 'finish' ? ['--finish'] : [])],
 });
 

@@ -38,12 +38,12 @@ export interface NewAuthorityOptions {
   readonly supplied?: SuppliedCa | undefined;
   /** Replace every key and password in DIR. Applies until the rotation is finished. */
   readonly newKeys: boolean;
-  /** Called before the cluster leaves a root that Quorate did not create. */
+  /** Called once before a rotation starts, even without warnings. Reject to abort. */
   readonly confirmWarnings: ConfirmWarnings;
 }
 
 /** Puts the new CA in place. @returns lines for the user */
-type InstallNextCa = () => Promise<readonly string[]>;
+export type InstallNextCa = () => Promise<readonly string[]>;
 
 /** Chooses and checks the new CA, without changing anything. @throws WizardError `rotation`, `cancelled` · PkiError */
 export async function prepareNextCa(options: NewAuthorityOptions): Promise<InstallNextCa> {

@@ -1,21 +1,41 @@
-import { isSignedBy } from '#pki';
+import { type CustomProfile, isSignedBy, profiles } from '#pki';
 import type { Member } from '../../plan/plan.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../store/handshake.js';
 import { type AuthorityContext, withDirAuthority } from '../../workspace/authority.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.
 
-const probe = {
-  profile: 'healthcheck-client',
-  commonName: 'kube-etcd-healthcheck-client',
-  names: [],
-  days: 1,
-} as const;
+export const probeProfile: CustomProfile = {
+  name: 'rotation-probe',
+  extendedUsages: ['clientAuth'],
+  nameKinds: [],
+  namesRequired: false,
+  commonName: 'required',
+  daysDefault: 1,
+  daysMax: 1,
+};
 
-/** Issues a client certificate that is valid for a day and kept in memory only. @param folder of the CA, in DIR */
-export const issueProbeCertificate = (opener: AuthorityContext, folder: string, now: Date): Promise<Credentials> =>
+const probe = { profile: probeProfile, commonName: 'quorate-rotation-probe', names: [] } as const;
+
+const serverProbe = (host: string) => ({
+  ...probe,
+  profile: { ...profiles.server, name: probeProfile.name, daysDefault: 1 },
+  names: [host],
+});
+
+/**
+ * Issues a client certificate that is valid for a day.
+ * @param folder of the CA, in DIR @param host makes it a server certificate too
+ */
+export const issueProbeCertificate = (
+  opener: AuthorityContext,
+  folder: string,
+  now: Date,
+  host?: string,
+): Promise<Credentials> =>
   withDirAuthority(opener, folder, async (authority) => {
-    const { chainPem, keyPem } = await authority.issue({ ...probe, keyType: 'ecdsa-p256', now });
+    const request = host === undefined ? probe : serverProbe(host);
+    const { chainPem, keyPem } = await authority.issue({ ...request, keyType: 'ecdsa-p256', now });
     return { cert: chainPem, key: keyPem };
   });
 

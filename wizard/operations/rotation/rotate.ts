@@ -1,8 +1,10 @@
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, authorityState, pathExists, readCertificate } from '#pki';
 import { type ApplyStep, applyArtifacts } from '../../apply/apply.js';
 import { requirePeerDomainKept } from '../../artifacts/members.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
+import { recordFoundCertificates } from '../../certificates/earlier.js';
 import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/renew/held.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors/errors.js';
@@ -15,6 +17,7 @@ import {
   nextPkiFolder,
   oldPkiFolder,
   pkiFolder,
+  requestedPkiFolder,
   retiredPkiFolder,
 } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
@@ -33,10 +36,11 @@ import {
 } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { closeOldConnections, requirePeerDomainRolledOut, waitForReload } from './members.js';
-import { hasCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';
+import { hasCa, type InstallNextCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';
 import { reissueAdHocCertificates, replacePasswordFiles, setPasswords } from './new-keys.js';
 import { acceptsClientCertificate, issueProbeCertificate, servesCertificatesFromCa } from './probe.js';
 import { revokeReplacedCas } from './replaced-cas.js';
+import { requireLoadableCa } from './trial.js';
 
 interface RotateOptions extends Workspace, Pick<NewAuthorityOptions, 'supplied' | 'newKeys' | 'confirmWarnings'> {
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
@@ -79,9 +83,10 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   const needsCa = found === 'both-trusted' ? isNewLeak : found === 'none' || hasLeaked;
   if (!needsCa) await refuseOtherCa(options, found === 'both-trusted' ? nextPkiFolder : pkiFolder);
   const installNextCa = needsCa ? await prepareNextCa(options) : undefined;
+  if (found === 'none') await recordFoundCertificates(options.plan, dir, options.now());
   if (isNewLeak) await recordLeak(options);
   if (found === 'old-dropped') {
-    await dropOld(options);
+    await dropCa(options);
     if (!hasLeaked) return true;
   }
   // Members cannot wait for --finish with certificates that no client accepts.
@@ -89,7 +94,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   const stage = await readRotationStage(dir);
   const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
   if (!kitsExist) {
-    for (const line of (await installNextCa?.()) ?? []) say(line);
+    if (installNextCa !== undefined) for (const line of await installAndTest(options, installNextCa)) say(line);
     await activateNext(options);
   }
   const isOldValid = (await validOf(options, await outgoingCaFolders(dir))).length > 0;
@@ -99,14 +104,32 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   // A higher list number lets deploy recognize a copy of DIR from before this step.
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
   await moveWithinDir(dir, oldPkiFolder, droppedPkiFolder);
-  await dropOld(options);
+  await dropCa(options);
   return true;
+}
+
+/** A CA that fails the test is removed again. A requested one has its only key in DIR, so it is moved back. */
+async function installAndTest(options: RotateOptions, install: InstallNextCa): Promise<readonly string[]> {
+  const { dir, supplied } = options;
+  const isRequested = supplied === undefined && (await pathExists(join(dir, requestedPkiFolder)));
+  const lines = await install();
+  try {
+    await requireLoadableCa(options);
+    return lines;
+  } catch (error) {
+    if (isRequested) await moveWithinDir(dir, nextPkiFolder, requestedPkiFolder);
+    else await rm(join(dir, nextPkiFolder), { recursive: true });
+    throw error;
+  }
 }
 
 /** @param folder of the new CA of the rotation in progress */
 async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): Promise<void> {
   if (supplied === undefined || (await hasCa(dir, folder, supplied))) return;
-  const hint = [{ text: "it can't be cancelled, so complete it first", command: ['cert', 'rotate-ca', '--finish'] }];
+  const hint = [
+    { text: 'complete it first', command: ['cert', 'rotate-ca', '--finish'] },
+    { text: 'or abandon it', command: ['cert', 'rotate-ca', '--cancel'] },
+  ];
   throw new WizardError('rotation', 'a rotation to another CA is in progress; nothing was changed', { hint });
 }
 
@@ -121,7 +144,7 @@ async function recordLeak(options: RotateOptions): Promise<void> {
  * Why all certificates of a CA are rejected now: it or a parent CA has expired, or is not yet valid. Undefined if they
  * are accepted.
  */
-async function invalidity({ dir, now }: RotateOptions, folder: string): Promise<string | undefined> {
+export async function invalidity({ dir, now }: Workspace, folder: string): Promise<string | undefined> {
   const found = await authorityState(join(dir, folder));
   if (found.state !== 'whole') return undefined;
   const all = [found.certificate, ...found.issuers];
@@ -129,7 +152,7 @@ async function invalidity({ dir, now }: RotateOptions, folder: string): Promise<
   return all.some(({ notBefore }) => notBefore > now()) ? 'is not valid yet' : undefined;
 }
 
-async function validOf(options: RotateOptions, folders: readonly string[]): Promise<readonly string[]> {
+async function validOf(options: Workspace, folders: readonly string[]): Promise<readonly string[]> {
   const reasons = await Promise.all(folders.map((folder) => invalidity(options, folder)));
   return folders.filter((_, position) => reasons[position] === undefined);
 }
@@ -198,7 +221,8 @@ async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<
   throw new WizardError('rotation', `these certificates of members are revoked: ${revoked.join(', ')}`, { hint });
 }
 
-async function dropOld(options: RotateOptions): Promise<void> {
+/** Makes members and kits stop trusting the CA in pki-dropped, and retires it. */
+export async function dropCa(options: Workspace): Promise<void> {
   const { plan, dir, now, signal, say } = options;
   const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   const revoked = await revokeReplacedCas(options);
@@ -215,11 +239,12 @@ async function dropOld(options: RotateOptions): Promise<void> {
     if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
   for (const folder of interim) await retire(dir, folder);
+  const which = (await hasCaMarker(dir, droppedPkiFolder, 'cancelled')) ? 'new' : 'old';
   const retired = await retire(dir, droppedPkiFolder);
-  say(`the old CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
+  say(`the ${which} CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
   if (revoked.includes(droppedPkiFolder))
     say(
-      "ask the root's owner to revoke the old CA: members reject it, but clients and other systems that trust the root do not",
+      `ask the root's owner to revoke the ${which} CA: members reject it, but clients and other systems that trust the root do not`,
     );
 }
 
@@ -241,7 +266,7 @@ async function updateFiles({
   signal,
   say,
   progress,
-}: RotateOptions): Promise<readonly ApplyStep[]> {
+}: Workspace): Promise<readonly ApplyStep[]> {
   const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
   return applyArtifacts({ plan, dir, now, passphrases, signal, say, progress: report, keepUserFiles: true });
 }
@@ -252,7 +277,7 @@ function replacedText(steps: readonly ApplyStep[]): string {
 }
 
 /** Sequential, so that the passphrase is asked for once. */
-async function probesOf(options: RotateOptions, folders: readonly string[], now: Date) {
+async function probesOf(options: Workspace, folders: readonly string[], now: Date) {
   const probes = [];
   for (const folder of folders) probes.push(await issueProbeCertificate(options, folder, now));
   return probes;

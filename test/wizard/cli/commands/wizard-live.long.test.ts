@@ -92,7 +92,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   await take('renew certificates', ended);
   await again();
 
-  await open(pane, 'certificates/rotate the CA', /Run it\?/);
+  await open(pane, 'certificates/rotate the CA', /Replace the CA\?/);
   pane.press('Enter');
   await take('rotate the CA', ended);
   await again();

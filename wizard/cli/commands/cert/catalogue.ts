@@ -75,7 +75,9 @@ export const certCommands = {
   }),
   'cert revoke': defineCommand({
     summary: 'revoke certificates and give members the new revocation list',
-    arguments: { '<names...>': 'serial numbers, or users or members whose valid certificates are all revoked' },
+    arguments: {
+      '<names...>': 'serial numbers, certificate files, or users or members whose valid certificates are all revoked',
+    },
     options: {
       '--reason <reason>':
         'unspecified (the default), key-compromise, affiliation-changed, superseded, cessation-of-operation or privilege-withdrawn',
@@ -123,16 +125,16 @@ export const certCommands = {
     changesDir: ({ check, dryRun }) => check !== true && dryRun !== true,
   }),
   'cert rotate-ca': defineCommand({
-    summary: 'replace the CA and all certificates while the cluster runs; cannot be undone',
+    summary: 'replace the CA and all certificates while the cluster runs',
     options: {
       '--cert <file>': 'rotate to this CA instead of creating one: its certificate, or a PKCS#12 file',
       '--key <file>': 'the key of --cert in PEM, or its pkcs11: URI',
       ...suppliedCaOptions,
       '--finish': 'stop trusting the old CA, once all clients have their new kits',
+      '--cancel': 'return to the old CA, while nothing depends on the new one',
       '--new-keys': 'also replace every key and password in DIR, after a copy of it has leaked',
       '--status': 'only show the progress, and the clients that --finish would lock out',
-      '-y, --yes':
-        "do not ask before leaving a company's root, before --finish, or before uploading the API server's files",
+      '-y, --yes': "do not ask before starting, finishing or cancelling, or before uploading the API server's files",
       ...jsonOption,
     },
     examples: {

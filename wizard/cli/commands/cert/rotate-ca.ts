@@ -2,19 +2,22 @@ import { syncPortalRecords } from '../../../access/records/administration.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { cancelCaRotation } from '../../../operations/rotation/cancel.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import { requireNoMissingUsers } from '../../../operations/users/missing.js';
 import type { Plan } from '../../../plan/plan.js';
-import { pkiFolder } from '../../../workspace/layout.js';
+import { droppedPkiFolder, pkiFolder } from '../../../workspace/layout.js';
 import {
+  hasCaMarker,
   type RotationStage,
   readRotationStage,
   rotationReplacesKeys,
   serverCaFolder,
 } from '../../../workspace/rotation-stage.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
-import { confirmChange } from '../../questions/ask.js';
+import { confirm, confirmChange } from '../../questions/ask.js';
 import type { Context } from '../command.js';
+import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import {
@@ -41,10 +44,13 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
       '--key, --root, --password-fd and --password-env need --cert',
       "add --cert with the new CA's certificate",
     );
+  if (given.cancel === true && (given.cert ?? given.finish ?? given.newKeys ?? given.status) !== undefined)
+    throw usageError('--cancel takes no other actions', [{ command: ['cert', 'rotate-ca', '--cancel'] }]);
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
   // They would get no certificate from the new CA, and lose their access.
   await requireNoMissingUsers(context, plan);
+  if (given.cancel === true) return cancel(context, given, plan);
   const hadNewKeys = await rotationReplacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
   const over = await runCaRotation({
@@ -52,7 +58,8 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
     finish: given.finish === true,
     newKeys: given.newKeys === true,
     supplied: given.cert === undefined ? undefined : await readSuppliedCa(context, given.cert, given),
-    confirmWarnings: confirmWarnings(context, given),
+    confirmWarnings: (warnings) =>
+      warnings.length > 0 ? confirmWarnings(context, given)(warnings) : confirmStart(context, given),
     confirmFinish: async () => {
       lockedOut = await confirmFinish(context, given, plan);
     },
@@ -70,6 +77,31 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   return exitCodes.done;
 }
 
+async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate-ca'>): Promise<void> {
+  if (yes === true || !terminal.interactive) return;
+  terminal.endProgress();
+  if (!(await confirm('Replace the CA? Every client will need a new kit.')))
+    throw new WizardError('cancelled', 'cancelled: the CA was not changed');
+}
+
+async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<ExitCode> {
+  const { terminal, dir, now } = context;
+  const cancelled = await cancelCaRotation({
+    ...openWorkspace(context, plan),
+    syncPortal: () => syncPortalRecords(plan, dir, now()),
+    async confirmCancel(hasNewKits) {
+      if (!hasNewKits) return;
+      terminal.endProgress();
+      terminal.warn('kits that were handed out since the rotation began stop working: send those again afterwards');
+      await requireConfirmation(context, given, 'Return to the old CA?');
+    },
+  });
+  if (given.json === true) terminal.json({ ...(await stateJson(dir)), over: true, cancelled });
+  if (cancelled) terminal.done('cancelled the rotation: kits from before it keep working');
+  else terminal.say(words.none);
+  return exitCodes.done;
+}
+
 const stateJson = async (dir: string) => ({
   stage: await readRotationStage(dir),
   ...((await rotationReplacesKeys(dir)) && { newKeys: true }),
@@ -84,9 +116,11 @@ async function showStatus(context: Context, given: Options<'cert rotate-ca'>, pl
     terminal.json({ ...state, over: stage === 'none' && !newKeys, ...(lockouts && { lockedOut: lockouts.clients }) });
     return exitCodes.done;
   }
-  terminal.result(words[stage]);
+  const isCancelling = await hasCaMarker(dir, droppedPkiFolder, 'cancelled');
+  terminal.result(isCancelling ? 'the new CA is being removed: run --cancel again to continue' : words[stage]);
   if (stage === 'both-trusted') terminal.say(`to continue, run ${command('cert rotate-ca')}`);
-  if (stage !== 'none') terminal.say("a rotation can't be cancelled: to use another CA, finish it, then rotate again");
+  if (!newKeys && (stage === 'both-trusted' || (await serverCaFolder(dir)) !== pkiFolder))
+    terminal.say(`to return to the old CA: ${command('cert rotate-ca --cancel')}`);
   if (newKeys)
     terminal.say(`all keys are being replaced (--new-keys); ${command('cert rotate-ca')} shows what is left to do`);
   if (lockouts !== undefined) for (const line of lockoutLines(lockouts)) terminal.say(line);

@@ -1,0 +1,128 @@
+// Abandons a CA rotation. The old CA signs again, and the new one is dropped as `--finish` would drop the old one.
+
+import { join } from 'node:path';
+import type { Ledger, LedgerEntry } from '#pki';
+import { dayMs, haveSameKey, isSignedBy, readCertificate } from '#pki';
+import { desiredArtifacts } from '../../artifacts/desired.js';
+import { readSigningCa } from '../../certificates/ca.js';
+import { ledgerEntryName } from '../../certificates/find.js';
+import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors/errors.js';
+import type { NextStep } from '../../errors/hints.js';
+import { mapConcurrent } from '../../execution/concurrent.js';
+import { resumeRestart } from '../../rollout/deliver.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
+import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
+import { withLock } from '../../workspace/lock.js';
+import type { RotationStage } from '../../workspace/rotation-stage.js';
+import {
+  clearServerCaMarkers,
+  finishCaSwap,
+  hasCaMarker,
+  moveWithinDir,
+  readRotationStage,
+  rotationReplacesKeys,
+  serverCaFolder,
+  writeCaMarker,
+} from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { probeProfile } from './probe.js';
+import { dropCa, invalidity } from './rotate.js';
+
+interface CancelOptions extends Workspace {
+  /** Called before the first change. Reject to abort. */
+  readonly confirmCancel: (hasNewKits: boolean) => Promise<void>;
+  readonly syncPortal: () => Promise<unknown>;
+}
+
+function refuse(why: string, ...alternatives: readonly NextStep[]): never {
+  const hint = [{ text: 'complete it', command: ['cert', 'rotate-ca', '--finish'] }, ...alternatives];
+  throw new WizardError('rotation', `the rotation can't be cancelled: ${why}`, { hint });
+}
+
+/** Earlier versions issued their probes as healthcheck-client, for a day. */
+const isCaOrProbe = ({ profile, notBefore, notAfter }: LedgerEntry): boolean =>
+  ['root', 'intermediate', probeProfile.name].includes(profile) ||
+  (profile === 'healthcheck-client' && Date.parse(notAfter) - Date.parse(notBefore) < 2 * dayMs);
+
+/** The valid certificates of the new CA that an apply can't replace: those of the portal, and of `cert issue`. */
+async function findDependents({ plan, dir, now }: Workspace): Promise<readonly LedgerEntry[]> {
+  const { certificate: ca } = await readSigningCa(dir);
+  const paths = desiredArtifacts(plan, dir).flatMap((each) => ('request' in each ? join(dir, each.path) : []));
+  const planned = await mapConcurrent(paths, (path) => readCertificate(path).catch(() => undefined));
+  const search = (current: Ledger, old: Ledger): LedgerEntry[] => {
+    const isDirect = ({ serial }: LedgerEntry): boolean => {
+      const pem = current.certificateOf(serial);
+      return pem !== undefined && isSignedBy({ pem }, ca);
+    };
+    const isInDir = ({ serial, subject }: LedgerEntry): boolean =>
+      planned.some(
+        (file) => file?.commonName === subject && haveSameKey(file, { pem: current.certificateOf(serial) ?? '' }),
+      );
+    const leaves = [...current.select({ now: now() })].filter((entry) => !isCaOrProbe(entry));
+    const [promotedAt] = leaves.flatMap((entry) => (isDirect(entry) ? entry.at : [])).sort();
+    // Both ledgers have the portal's certificates, including those from before the rotation.
+    const isNew = ({ serial, at }: LedgerEntry): boolean =>
+      promotedAt !== undefined && (old.find(serial)?.at ?? at) > promotedAt;
+    return leaves
+      .filter(({ revocation, notAfter }) => revocation === undefined && new Date(notAfter) > now())
+      .filter((entry) => (isDirect(entry) ? !isInDir(entry) : isNew(entry)));
+  };
+  return withDirLedger({ dir }, (current) => withDirLedger({ dir }, (old) => search(current, old), oldPkiFolder));
+}
+
+async function requireCancellable(options: CancelOptions, stage: RotationStage): Promise<void> {
+  const { plan, dir } = options;
+  if (await rotationReplacesKeys(dir)) refuse('the keys of the old CA have leaked');
+  if (stage === 'both-trusted') return;
+  if ((await serverCaFolder(dir)) !== oldPkiFolder) refuse('members already have certificates of the new CA');
+  const why = await invalidity(options, oldPkiFolder);
+  if (why !== undefined) refuse(`the old CA ${why}`);
+  for (const [host, { serial }] of await controlPlaneCopiesInUse(plan, dir)) {
+    const isNew = await withDirLedger({ dir }, (ledger) => ledger.find(serial) !== undefined);
+    if (isNew && host !== manualCopyHost) refuse(`the API server on ${host} has a certificate of the new CA`);
+  }
+  await options.syncPortal();
+  const dependents = await findDependents(options);
+  if (dependents.length > 0)
+    refuse(
+      `these clients have certificates of the new CA: ${[...new Set(dependents.map(ledgerEntryName))].join(', ')}`,
+      {
+        text: 'or give those up first',
+        command: ['cert', 'revoke', ...dependents.map(({ serial }) => serial), '--reason', 'superseded'],
+      },
+    );
+}
+
+/** Every intermediate state is a stage from which the command can be repeated. */
+async function restoreOldCa(options: CancelOptions, stage: RotationStage): Promise<void> {
+  const { dir, now } = options;
+  // A higher list number lets deploy recognize a copy of DIR from before this step.
+  await syncRevocationsBetweenCas({ ...options, now: now() }, true);
+  if (stage === 'leaves-replaced') {
+    await moveWithinDir(dir, pkiFolder, nextPkiFolder);
+    await moveWithinDir(dir, oldPkiFolder, pkiFolder);
+  }
+  await clearServerCaMarkers(dir);
+  await writeCaMarker(dir, nextPkiFolder, 'cancelled');
+  await moveWithinDir(dir, nextPkiFolder, droppedPkiFolder);
+}
+
+/** @returns false if there was no rotation @throws WizardError `rotation`, `busy`, `cancelled` · PkiError */
+export const cancelCaRotation = (options: CancelOptions): Promise<boolean> =>
+  withLock(options.dir, options, async () => {
+    const { dir } = options;
+    await finishCaSwap(dir);
+    const stage = await readRotationStage(dir);
+    if (stage === 'none') return false;
+    if (!(await hasCaMarker(dir, droppedPkiFolder, 'cancelled'))) {
+      await requireCancellable(options, stage);
+      await options.confirmCancel(stage === 'leaves-replaced');
+      await restoreOldCa(options, stage);
+    }
+    await resumeRestart(options);
+    await dropCa(options);
+    await options.syncPortal();
+    return true;
+  });

@@ -1,0 +1,66 @@
+// Tests the next CA before any member or client gets its files.
+
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { SecureContextOptions } from 'node:tls';
+import { connect, createServer } from 'node:tls';
+import { withTimeout } from '#cluster';
+import { authorityFiles, privateMode } from '#pki';
+import { WizardError } from '../../errors/errors.js';
+import { nextPkiFolder } from '../../workspace/layout.js';
+import { readTrustBundle } from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { issueProbeCertificate } from './probe.js';
+
+const handshakeTimeoutMs = 30_000;
+
+/** Both sides verify the other's chain. @param path of the socket */
+async function connectToSelf(options: SecureContextOptions, path: string, signal: AbortSignal): Promise<void> {
+  const server = createServer({ ...options, requestCert: true }, (socket) => socket.on('error', () => {}).end('ok'));
+  await once(server.listen(path), 'listening', { signal });
+  const client = connect({ ...options, path, checkServerIdentity: () => undefined });
+  try {
+    await once(client, 'data', { signal });
+  } finally {
+    client.destroy();
+    server.close();
+  }
+}
+
+/**
+ * Loads a certificate and the revocation list of the CA in pki-next with a member's code, and connects with them.
+ * @throws WizardError `rotation`
+ */
+export async function requireLoadableCa(workspace: Workspace): Promise<void> {
+  const { plan, dir, now, signal } = workspace;
+  const { defaultTlsProtocol, readTlsPair } = await import('#cluster/server');
+  const probe = await issueProbeCertificate(workspace, nextPkiFolder, now(), plan.members[0]?.host);
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
+  const write = async (name: string, content: string): Promise<string> => {
+    await writeFile(join(folder, name), content, { mode: privateMode });
+    return join(folder, name);
+  };
+  try {
+    const files = {
+      cert: await write('server.crt', probe.cert),
+      key: await write('server.key', probe.key),
+      ca: await write('ca.crt', await readTrustBundle(dir)),
+      crl: join(dir, nextPkiFolder, authorityFiles.crlDer),
+    };
+    const { options } = readTlsPair(files, defaultTlsProtocol);
+    await withTimeout(handshakeTimeoutMs, signal, (late) => connectToSelf(options, join(folder, 'tls'), late));
+  } catch (cause) {
+    signal.throwIfAborted();
+    const { code, message } = cause as NodeJS.ErrnoException;
+    // The CA's dates have been checked already, by the caller's clock.
+    if (code === 'CERT_NOT_YET_VALID' || code === 'CERT_HAS_EXPIRED') return;
+    throw new WizardError('rotation', `members could not use the new CA, so the rotation was not started: ${message}`, {
+      cause,
+      hint: 'docs/company-ca.md lists what its certificate needs',
+    });
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
