@@ -9,6 +9,7 @@ import {
   certificatesOf,
   dayMs,
   isSignedBy,
+  publicKeyOf,
   toX509Certificate,
 } from '../x509/certificate.js';
 import { tryParseDer } from '../x509/der.js';
@@ -72,6 +73,11 @@ function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: Chai
     (each) => opener(each).subject === opened.issuer,
   );
   const ownIssuer = opened.subject === opened.issuer;
+  const unfit = others.find((each) => !each.isAuthority && isSignedWithKeyOf(opened, each));
+  if (unfit !== undefined && !ownIssuer) {
+    const message = `its issuer ${unfit.commonName} may not sign certificates: that needs CA:TRUE and keyCertSign`;
+    return errorFinding(path, 'wrong-authority', message, "issue the CA's certificate again, with the same key");
+  }
   if (others.length > 0 || ownIssuer || trusted.length === 0) {
     const ca = trusted.map(({ commonName }) => commonName).join(', ');
     const message = `not signed by ${ca} of ${caPath}; its issuer is named ${top.issuer}`;
@@ -84,6 +90,11 @@ function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: Chai
 }
 
 const opener = ({ pem }: Certificate): X509Certificate => toX509Certificate(pem, 'the certificate');
+
+function isSignedWithKeyOf(certificate: X509Certificate, issuer: Certificate): boolean {
+  const key = publicKeyOf(issuer);
+  return key !== undefined && certificate.verify(key);
+}
 
 function orderFindings({ served, path }: ChainOptions, leaf: Certificate, way: readonly Certificate[]): Finding[] {
   const hint = 'order the certificates: the leaf first, then each issuer, without the root';

@@ -2,7 +2,7 @@
 
 import { type Certificate, isSignedBy, publicKeyOf } from '../x509/certificate.js';
 import { tryParseDer } from '../x509/der.js';
-import { findExtension, keyUsages } from '../x509/extensions.js';
+import { findExtension, isKnownExtension, keyUsages } from '../x509/extensions.js';
 import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
 import { describeKey } from '../x509/keys.js';
 import { permitsName } from '../x509/name-constraints.js';
@@ -86,7 +86,25 @@ export function usageFindings(leaf: Certificate, path: string, use: CertificateU
     const message = 'its key usage lacks digitalSignature, which TLS 1.3 requires';
     findings.push(errorFinding(path, 'wrong-usage', message, again));
   }
+  for (const { oid, critical } of fields?.extensions ?? [])
+    if (critical && !isKnownExtension(oid))
+      findings.push(errorFinding(path, 'wrong-usage', `it has the unknown critical extension ${oid}`, again));
   return findings;
+}
+
+/** Go and OpenSSL apply the extended key usage of a CA to all certificates below it. */
+export function issuerUsageFindings(
+  issuers: readonly Certificate[],
+  path: string,
+  use: CertificateUse | undefined,
+): Finding[] {
+  if (use === undefined || use === 'authority') return [];
+  const [wanted] = usagesOf[use];
+  return issuers.flatMap(({ commonName, extendedUsages }) => {
+    const missing = wanted.filter((usage) => extendedUsages.length > 0 && !extendedUsages.includes(usage));
+    const hint = "issue the CA's certificate again, with the same key and no extended key usage";
+    return missing.map((usage) => errorFinding(path, 'wrong-usage', `its CA ${commonName} lacks ${usage}`, hint));
+  });
 }
 
 const signs = (fields: CertificateFields): boolean =>

@@ -6,7 +6,13 @@ import { readText } from '../files/read-files.js';
 import { readCertificates } from '../x509/bundle.js';
 import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.js';
 import { type ChainOptions, chainFindings, leafOf } from './chain.js';
-import { type CertificateExpectations, nameFindings, strengthFindings, usageFindings } from './content.js';
+import {
+  type CertificateExpectations,
+  issuerUsageFindings,
+  nameFindings,
+  strengthFindings,
+  usageFindings,
+} from './content.js';
 import { dateFindings, daysLeft } from './dates.js';
 import { errorFinding, type Finding } from './finding.js';
 import {
@@ -58,6 +64,10 @@ export function servedChainFindings(
   const { served, path, trusted, now } = chain;
   const leaf = leafOf(served);
   const issuers = () => issuersOf(leaf, [...served, ...(trusted ?? [])]) ?? [];
+  // Finding the issuers verifies signatures, which is slow for thousands of certificates.
+  const hasRestrictedCa = [...served, ...(trusted ?? [])].some(
+    (each) => each.isAuthority && each.extendedUsages.length === 1,
+  );
   const revoked = revocationFindings(leaf, path, expected.list);
   return [
     ...dateFindings(leaf, path, now),
@@ -67,6 +77,7 @@ export function servedChainFindings(
     // A revocation is reported once.
     ...(revoked.length > 0 ? [] : ledgerFindings(leaf, path, expected.register)),
     ...usageFindings(leaf, path, expected.use),
+    ...(hasRestrictedCa ? issuerUsageFindings(issuers(), path, expected.use) : []),
     ...(expected.use === 'authority' ? [] : nameFindings(leaf, path, expected, issuers)),
     ...served.flatMap((each) => strengthFindings(each, path)),
   ];

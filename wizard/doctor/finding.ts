@@ -57,6 +57,7 @@ export const findingJson = ({ hint, command, ...found }: DoctorFinding): object 
   ...found,
   next: hint,
   why: explainFinding(found),
+  locksOut: lockoutsByCode[found.code],
 });
 
 /** The problems that `cert verify` found. */
@@ -158,8 +159,7 @@ const ownReasons = {
   'mode-differs': 'other users of this machine may be able to read or change it',
   writable: 'they can replace keys, and grant themselves permissions by editing the plan',
   'authority-unread': 'etcd reads its CA file only at startup, and rejects certificates of a new CA until then',
-  'rotation-unfinished':
-    "members may still trust the old CA; a rotation can't be cancelled, so finish it even if you want another CA",
+  'rotation-unfinished': 'members may still trust the old CA; finish the rotation, or abandon it with --cancel',
   'figures-unread': 'disk latency and free space of the store are unknown',
   'no-settings': 'nothing in it was checked',
   'settings-incomplete': 'only a part of the settings was checked',
@@ -211,6 +211,8 @@ const ownReasons = {
   'pod-refers': "static pods can't use API objects: the kubelet does not start the pod",
   'pod-unreadable': 'the kubelet ignores an invalid manifest, and the API server rejects it',
   'pod-files': 'the files do not exist in the container: etcd does not start',
+  'pod-duplicate': 'the kubelet reads every file in its folder, and may run this one instead',
+  'client-rejected': 'the command fails, usually with "context deadline exceeded"',
   'pod-network': 'the pod gets its own IP address, not the one that the member advertises',
   'probe-refused': 'the kubelet has no client certificate: the probe fails, and healthy members are restarted',
   'pod-unwatched': 'a hanging member is not restarted, and the pod is evicted early when memory is short',
@@ -258,8 +260,33 @@ const advice: Readonly<Partial<Record<DoctorCode, Hint>>> = {
   'pod-unreadable': 'fix the YAML',
   'pod-files': 'mount the folder or Secret with the certificates',
   'pod-refers': 'use files on the host, with mode 0600 and a hostPath',
+  'pod-duplicate': 'move it out of that folder',
   'pod-network': 'add hostNetwork: true',
   'probe-refused': 'set --listen-metrics-urls=http://127.0.0.1:2381, and probe that by HTTP',
   'certificate-unreadable': 'use the path of a regular file',
   'proxy-named': 'use a certificate without a common name: quorate cert issue proxy-client HOST',
+};
+
+const withoutTls = 'clients and members that connect with http://';
+const withoutCertificate = 'clients and members without a certificate of that CA';
+const ofOldCa = 'clients and members of the present CA, if you replace it';
+
+/** Who is locked out by following the hint of a finding. */
+export const lockoutsByCode: Readonly<Partial<Record<DoctorCode, string>>> = {
+  'without-tls': withoutTls,
+  'no-tls': withoutTls,
+  'plain-url': withoutTls,
+  'peers-bare': 'members without a certificate of that CA',
+  'client-auth-missing': withoutCertificate,
+  'authority-missing': withoutCertificate,
+  'nameless-let-in': withoutCertificate,
+  'auto-tls': withoutCertificate,
+  'wrong-authority': ofOldCa,
+  'chain-incomplete': ofOldCa,
+  'common-name-ignored': 'clients of the JSON gateway whose certificates have a common name, if auth is enabled',
+  'old-protocol': 'clients that only support these TLS versions',
+  'metrics-guarded': 'scrapers on other hosts',
+  'key-exposed': "programs that read the key under another account than its owner's",
+  'user-without-certificate': 'clients that sign in with its password, if you delete the user',
+  'certificate-without-user': 'any client that uses it with a password or while auth is disabled, if you revoke it',
 };

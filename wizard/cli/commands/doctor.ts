@@ -1,6 +1,13 @@
 import { ClusterError } from '#cluster';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
-import { type DoctorFinding, explainFinding, findingJson, groupByCause, severityLabels } from '../../doctor/finding.js';
+import {
+  type DoctorFinding,
+  explainFinding,
+  findingJson,
+  groupByCause,
+  lockoutsByCode,
+  severityLabels,
+} from '../../doctor/finding.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
 import { installedEtcdVersion } from '../../engine/etcd.js';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
@@ -138,6 +145,8 @@ export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFi
     // Not wrapped, so that the command can be copied.
     if (next !== undefined)
       terminal.result(terminal.typed(`    next: ${terminal.paint('cyan', terminal.typed(next))}${orFix}`));
+    const lockedOut = lockoutsByCode[first.code];
+    if (lockedOut !== undefined && !fixedByApply) terminal.finding(`    note: this locks out ${lockedOut}`);
   }
 }
 

@@ -9,7 +9,7 @@ import type { SourceFiles } from './sources/files.js';
 import type { ProcessLaunch } from './sources/launch.js';
 
 /** The value of `--name=VALUE` or `--name VALUE`. */
-function optionOf({ args }: ProcessLaunch, name: string): string | undefined {
+export function optionOf({ args }: ProcessLaunch, name: string): string | undefined {
   const at = args.findLastIndex((word) => word === `--${name}` || word.startsWith(`--${name}=`));
   return at < 0 ? undefined : args[at] === `--${name}` ? args[at + 1] : args[at]?.slice(`--${name}=`.length);
 }

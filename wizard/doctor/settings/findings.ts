@@ -12,6 +12,8 @@ import {
 } from '../finding.js';
 import { clientFindings } from './clients.js';
 import { resolveEffectiveSettings } from './effective.js';
+import { etcdctlFindings } from './etcdctl.js';
+import { manifestCopyFindings } from './manifest-copies.js';
 import { type ConfiguredMember, listenUrls } from './member.js';
 import { referencedFileFindings } from './named-files.js';
 import { permissionFindings } from './permissions.js';
@@ -120,7 +122,7 @@ async function checkMember(
   launch: ProcessLaunch,
   files: SourceFiles,
   options: ExamineFilesOptions,
-): Promise<[MemberVerdict, DoctorFinding[]]> {
+): Promise<[MemberVerdict, DoctorFinding[], ConfiguredMember]> {
   const isEtcd = launch.program === 'etcd';
   const release = isEtcd ? (options.release ?? (launch.image ? launch.image.release : options.installed)) : undefined;
   const { member, findings: syntax } = await resolveEffectiveSettings(launch, release, files);
@@ -145,7 +147,7 @@ async function checkMember(
     starts: fails ? false : isCertain || null,
     anonymousUrls: unauthenticatedUrls(member).map(({ text }) => text),
   };
-  return [verdict, findings];
+  return [verdict, findings, member];
 }
 
 /** @throws WizardError `files-refused`, PkiError for a given file that can't be read */
@@ -156,19 +158,33 @@ export async function examineConfigFiles(
   const files = await SourceFiles.open(paths);
   const members: MemberVerdict[] = [];
   const found: DoctorFinding[] = [];
+  const configured: ConfiguredMember[] = [];
+  const commands = new Map<string, readonly ProcessLaunch[]>();
   const withoutLaunch = new Set<string>();
   for (let file = files.next(); file !== undefined; file = files.next()) {
-    const launches = await findLaunchesInFile(file, files);
+    const all = await findLaunchesInFile(file, files);
+    const launches = all.filter(({ program }) => program !== 'etcdctl');
+    if (launches.length < all.length)
+      commands.set(
+        file.name,
+        all.filter(({ program }) => program === 'etcdctl'),
+      );
+    if (launches.some(({ pod }) => pod?.isStatic)) found.push(...(await manifestCopyFindings(file.path)));
     if (launches.length > 0) withoutLaunch.delete(file.container ?? '');
     else if (file.container === undefined) withoutLaunch.add(file.name);
     for (const launch of launches) {
       const isMember = launch.program === 'etcd' || launch.program === 'quorate serve';
-      const [verdict, findings] = isMember
+      const [verdict, findings, member] = isMember
         ? await checkMember(launch, files, options)
         : [undefined, await clientFindings(launch, files, options.now)];
       if (verdict !== undefined) members.push(verdict);
+      if (member !== undefined) configured.push(member);
       found.push(...findings);
     }
+  }
+  for (const [name, launches] of configured.length === 0 ? [] : commands) {
+    withoutLaunch.delete(name);
+    for (const launch of launches) found.push(...(await etcdctlFindings(launch, configured, options.now)));
   }
   const unread = [...withoutLaunch]
     .filter((name) => !files.findings.some(({ where, severity }) => where === name && severity === 'error'))

@@ -11,6 +11,7 @@ import {
   publicKeyOf,
   readBytes,
   readCertificates,
+  readRevocationList,
 } from '#pki';
 import { isReleaseBefore } from '../../engine/etcd-flags.js';
 import { isUnspecified } from '../../plan/address.js';
@@ -93,7 +94,11 @@ export async function referencedFileFindings(
   files: SourceFiles,
   now: Date,
 ): Promise<DoctorFinding[]> {
-  const findings = await listFindings(member);
+  const findings = [
+    ...(await listFindings(member)),
+    ...(await unreadableListFindings(member)),
+    ...(await dataFolderFindings(member)),
+  ];
   for (const named of tlsFlagPrefixes.map((prefix) => namedBy(member, prefix))) {
     if (named === undefined) continue;
     findings.push(
@@ -105,7 +110,7 @@ export async function referencedFileFindings(
 }
 
 /** Finds devices and pipes, which could be read forever. */
-async function irregularFiles(paths: readonly string[]): Promise<DoctorFinding[]> {
+export async function irregularFiles(paths: readonly string[]): Promise<DoctorFinding[]> {
   const checked = paths.map(async (path) =>
     (await stat(path).catch(() => undefined))?.isFile() === false
       ? [doctorErrorFinding('certificate-unreadable', path, `${quoteValue(path)} is not a regular file`)]
@@ -162,4 +167,35 @@ export async function readCertificateIfPresent(path: string | undefined): Promis
     if (cause instanceof PkiError) return undefined;
     throw cause;
   }
+}
+
+/** The serial numbers in a revocation list; undefined if it can't be read. */
+export async function readListIfPresent(path: string | undefined): Promise<ReadonlySet<string> | undefined> {
+  if (path === undefined || (await irregularFiles([path])).length > 0) return undefined;
+  try {
+    return new Set((await readRevocationList(path)).revoked?.map(({ serial }) => serial));
+  } catch (cause) {
+    if (cause instanceof PkiError) return undefined;
+    throw cause;
+  }
+}
+
+/** etcd starts without reading its lists. They are expected on this machine if the port's certificate is. */
+async function unreadableListFindings({ settings, launch, where }: ConfiguredMember): Promise<DoctorFinding[]> {
+  const findings: DoctorFinding[] = [];
+  for (const prefix of tlsFlagPrefixes) {
+    const flag = `${prefix || 'client-'}crl-file`;
+    const [list, certificate] = [flag, `${prefix}cert-file`].map((name) => localPath(settings.get(name), launch));
+    if (list === undefined || certificate === undefined || !(await pathExists(certificate))) continue;
+    if ((await readListIfPresent(list)) !== undefined) continue;
+    const what = `--${flag}=${settings.get(flag)} is missing, or is not a revocation list`;
+    findings.push(doctorErrorFinding('list-unreadable', where, what, 'create it with your CA: openssl ca -gencrl'));
+  }
+  return findings;
+}
+
+async function dataFolderFindings({ settings, launch, where }: ConfiguredMember): Promise<DoctorFinding[]> {
+  const path = localPath(settings.get('data-dir'), launch);
+  const isFile = path !== undefined && (await stat(path).catch(() => undefined))?.isFile();
+  return isFile ? [doctorErrorFinding('settings-refused', where, `--data-dir=${path} is a file`, 'use a folder')] : [];
 }

@@ -45,13 +45,13 @@ const isImage = (word: string): boolean => /^\w[\w.-]*\.[a-z]{2,}(:\d+)?\//.test
 const isEtcd = (word: string): boolean =>
   !isImage(word) && /^etcd(-?v?\d[\d.]*)?$|^‹\w*etcd(_bin|_binary|_exe)?›$/i.test(basename(word));
 const isCommand = (word: string): boolean =>
-  isEtcd(word) || [...shells, ...runtimes, 'quorate', 'kube-apiserver', 'kubeadm'].includes(basename(word));
+  isEtcd(word) || [...shells, ...runtimes, 'quorate', 'etcdctl', 'kube-apiserver', 'kubeadm'].includes(basename(word));
 
 function programOf([command = '', first = '']: readonly string[]): LaunchedProgram | undefined {
   if (isEtcd(command)) return first === 'grpc-proxy' || first === 'gateway' ? `etcd ${first}` : 'etcd';
   const name = basename(command);
   if (name === 'quorate' && first === 'serve') return 'quorate serve';
-  return name === 'kube-apiserver' || name === 'kubeadm' ? name : undefined;
+  return name === 'etcdctl' || name === 'kube-apiserver' || name === 'kubeadm' ? name : undefined;
 }
 
 export async function findLaunchesInCommand(
@@ -134,7 +134,7 @@ export async function findLaunchesInContainer(
   files: SourceFiles,
 ): Promise<ProcessLaunch[]> {
   const [words, inner] = enterContainer(container, context);
-  const launches = await findLaunchesInCommand(words, inner, files);
+  const launches = (await findLaunchesInCommand(words, inner, files)).filter(({ program }) => program !== 'etcdctl');
   // Otherwise it would go unmentioned beside the members that were understood.
   if (launches.length === 0 && mayRunMember(container.image, words, context))
     files.findings.push(

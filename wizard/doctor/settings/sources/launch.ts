@@ -43,6 +43,7 @@ export type LaunchedProgram =
   | 'quorate serve'
   | 'etcd grpc-proxy'
   | 'etcd gateway'
+  | 'etcdctl'
   | 'kube-apiserver'
   | 'kubeadm';
 

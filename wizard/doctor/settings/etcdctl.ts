@@ -1,0 +1,123 @@
+// Compares an etcdctl command with the member that it connects to.
+
+import { inspectCertificate, pathExists } from '#pki';
+import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
+import type { DoctorCode, DoctorFinding } from '../finding.js';
+import { doctorErrorFinding, toDoctorFindings } from '../finding.js';
+import { optionOf } from './clients.js';
+import type { ConfiguredMember, MemberUrl } from './member.js';
+import { isSecure, listenUrls, parseUrl, requiresClientCertificate, urlsOf } from './member.js';
+import { irregularFiles, localPath, readCertificateIfPresent, readListIfPresent } from './named-files.js';
+import type { ProcessLaunch } from './sources/launch.js';
+import { isResolved } from './values.js';
+
+const settingOf = (launch: ProcessLaunch, name: string): string | undefined =>
+  optionOf(launch, name) ?? launch.environment.get(`ETCDCTL_${name.toUpperCase()}`);
+
+const fileOf = ({ settings, launch }: ConfiguredMember, flag: string): string | undefined =>
+  localPath(settings.get(flag), launch);
+
+const rejected = ({ where }: ProcessLaunch, what: string, hint: string): DoctorFinding[] => [
+  doctorErrorFinding('client-rejected', where, `etcdctl ${what}`, hint),
+];
+
+/** What depends on the client's endpoint and CA. The member's own check reports the rest. */
+const verificationCodes: readonly DoctorCode[] = [
+  'names-missing',
+  'wrong-authority',
+  'chain-incomplete',
+  'authority-unreadable',
+  'authority-skipped',
+];
+
+async function serverFindings(launch: ProcessLaunch, host: string, member: ConfiguredMember, now: Date) {
+  const certificate = fileOf(member, 'cert-file');
+  const skips = launch.args.some((word) => /^--insecure-skip-tls-verify(=true)?$/.test(word));
+  if (certificate === undefined || skips) return [];
+  const given = settingOf(launch, 'cacert');
+  if (given === undefined)
+    return rejected(launch, "has no --cacert, so it trusts only the system's CAs", 'add --cacert').map(
+      (finding): DoctorFinding => ({ ...finding, severity: 'warning' }),
+    );
+  const findings = await inspectCertificate({ certificate, ca: localPath(given, launch), names: [host], now });
+  return toDoctorFindings([{ title: 'as etcdctl verifies it', where: certificate, findings }]).filter(({ code }) =>
+    verificationCodes.includes(code),
+  );
+}
+
+async function identityFindings(launch: ProcessLaunch, member: ConfiguredMember, now: Date): Promise<DoctorFinding[]> {
+  const missing = ['cert', 'key'].filter((name) => settingOf(launch, name) === undefined);
+  if (missing.length === 1 || (missing.length === 2 && requiresClientCertificate(member, '')))
+    return rejected(launch, `has no --${missing.join(' and --')}`, 'name a client certificate and its key');
+  const [certificate, key] = ['cert', 'key'].map((name) => localPath(settingOf(launch, name), launch));
+  if (certificate === undefined) return [];
+  const ca = fileOf(member, 'trusted-ca-file');
+  // Of several allowed names, any one is enough.
+  const required = member.settings.get('client-cert-allowed-hostname')?.split(',') ?? [];
+  const names = required.length === 1 ? required.filter(isResolved) : [];
+  const findings = await inspectCertificate({ certificate, key, ca, use: 'client', names, now });
+  const found = toDoctorFindings([{ title: 'certificate of etcdctl', where: certificate, findings }]).filter(
+    ({ code }) => code !== 'names-surplus' && (code !== 'no-names' || names.length > 0),
+  );
+  const leaf = await readCertificateIfPresent(certificate);
+  const list = await readListIfPresent(fileOf(member, 'client-crl-file'));
+  if (leaf !== undefined && list?.has(leaf.serial))
+    found.push(
+      doctorErrorFinding('revoked', certificate, 'it is in --client-crl-file', 'issue it again with a new key'),
+    );
+  return found;
+}
+
+/** A host name may resolve to any address. */
+const mayReach = (endpoint: MemberUrl, { host, port }: MemberUrl): boolean =>
+  port === endpoint.port &&
+  (isUnspecified(host) ||
+    host === endpoint.host ||
+    ([host, endpoint.host].includes('localhost') && isLoopback(host) && isLoopback(endpoint.host)) ||
+    !(isIpAddress(endpoint.host) || isLoopback(endpoint.host)));
+
+async function connectionFindings(launch: ProcessLaunch, endpoint: MemberUrl, member: ConfiguredMember, now: Date) {
+  const listeners = listenUrls(member, '');
+  // Without a scheme, etcdctl uses TLS if it has any TLS option.
+  const hasTlsOption = ['cacert', 'cert'].some((name) => settingOf(launch, name) !== undefined);
+  const usesTls = endpoint.scheme === '' ? hasTlsOption : isSecure(endpoint);
+  if (!listeners.some((url) => mayReach(endpoint, url) && isSecure(url) === usesTls)) {
+    const urls = listeners.map(({ text }) => text).join(', ');
+    return rejected(launch, `connects to ${endpoint.text}, but the member listens on ${urls}`, 'correct --endpoints');
+  }
+  const served = fileOf(member, 'cert-file');
+  if (!usesTls || served === undefined || !(await pathExists(served))) return [];
+  const own = ['cacert', 'cert', 'key'].map((name) => localPath(settingOf(launch, name), launch));
+  const paths = [...own, served, fileOf(member, 'trusted-ca-file')].filter((path) => path !== undefined);
+  const irregular = await irregularFiles(paths);
+  if (irregular.length > 0) return irregular;
+  return [
+    ...(await serverFindings(launch, endpoint.host, member, now)),
+    ...(await identityFindings(launch, member, now)),
+  ];
+}
+
+/** Skips endpoints that don't clearly belong to one member. Containers may publish other addresses and ports. */
+export async function etcdctlFindings(
+  launch: ProcessLaunch,
+  members: readonly ConfiguredMember[],
+  now: Date,
+): Promise<DoctorFinding[]> {
+  const endpoints = settingOf(launch, 'endpoints') ?? '127.0.0.1:2379';
+  const isV2 = launch.environment.get('ETCDCTL_API') === '2';
+  const isOffline = launch.args.some((word) => ['version', 'restore'].includes(word));
+  const isKnown = launch.gaps.length === 0 && !launch.image && [endpoints, ...launch.args].every(isResolved);
+  if (isV2 || isOffline || !isKnown) return [];
+  const findings: DoctorFinding[] = [];
+  for (const endpoint of endpoints.split(',').map((url) => parseUrl('endpoints', url))) {
+    const [member, ...others] = members.filter(
+      (each) =>
+        isLoopback(endpoint.host) ||
+        urlsOf(each, 'advertise-client-urls', 'listen-client-urls').some(({ host }) => host === endpoint.host),
+    );
+    if (member === undefined || others.length > 0 || member.launch.image || member.gaps.length > 0) continue;
+    if (listenUrls(member, '').every(({ text }) => isResolved(text)))
+      findings.push(...(await connectionFindings(launch, endpoint, member, now)));
+  }
+  return findings;
+}
