@@ -108,6 +108,7 @@ for (const engine of engineNames)
     t.false((await readdir(other.dir)).includes('pki'));
     const fresh = await adminIn(t, servers);
     t.regex((await fresh.quorate('init', '--yes', '--answers', join(dir, 'quorate.yaml'))).stderr, /has a CA that /);
+    t.false((await readdir(fresh.dir)).includes('pki'));
     await cp(dir, other.dir, { recursive: true });
 
     const pods = () => shell(`kubectl -n store get pods -o jsonpath='{..metadata.uid} {..restartCount}'`);

@@ -119,6 +119,8 @@ export interface MemberLayout {
 
 /** Observes and changes the members. */
 export interface MemberDriver {
+  /** Called before a new DIR is written. @throws WizardError if its files would replace those of an installed cluster */
+  requireNoOtherInstallation?(dir: string): Promise<unknown>;
   /** Refuses settings that would have no effect. Absent if only a host can tell. @throws WizardError `plan-refused` */
   checkSettings?(dir: string): Promise<void>;
   /** How Quorate can start members: as processes on this machine, over SSH, or not at all. */

@@ -162,6 +162,7 @@ export function statefulSetRuntime(plan: Plan): Runtime {
     },
     driver: {
       ...driver,
+      requireNoOtherInstallation: async (dir) => (await import('./guard.js')).requireOwnSecret(plan, dir),
       async guard(options, run) {
         if (options.hosts !== 'none') await (await import('./guard.js')).checkInstallation(plan, options);
         return run();

@@ -51,6 +51,7 @@ export async function writeFolder(
 ): Promise<Plan> {
   const { terminal, dir, signal, now } = context;
   if (isNew) warnIfNodeOutdated(terminal, now());
+  if (isNew) await openWorkspace(context, chosen).runtime.driver.requireNoOtherInstallation?.(dir);
   const plan = await withLock(dir, { command: 'init', signal }, async () => {
     // Another command may have written or changed the plan since this one looked for it.
     const found = await findPlan(context);
