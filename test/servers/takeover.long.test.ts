@@ -108,3 +108,16 @@ serial('an unreadable unit or CRL, or a restriction that would be lost, stops th
     await first.run(`cp /root/saved ${path}`);
   }
 });
+
+serial('after a takeover, a rotation names the adopted clients, and their certificates can be revoked', async (t) => {
+  const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  await admin.done('deploy', '--yes');
+  await admin.done('cert', 'revoke', 'revoked', '--yes');
+  await admin.done('cert', 'rotate-ca', '--yes');
+  const { lockedOut } = JSON.parse((await admin.quorate('cert', 'rotate-ca', '--status', '--json')).stdout);
+  t.deepEqual(lockedOut.map(({ name }: { name: string }) => name).sort(), ['admin', 'app', 'server']);
+  const cancelled = await admin.quorate('cert', 'rotate-ca', '--cancel', '--yes');
+  t.is(cancelled.code, 0, cancelled.stderr);
+  t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
+  t.regex(await admin.done('deploy'), /: up to date\n/);
+});

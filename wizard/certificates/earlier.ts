@@ -1,12 +1,11 @@
 // Adds to the ledger what an imported CA has issued and revoked without Quorate.
 
 import { readdir, stat } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Certificate, FoundCertificate, RevocationEntry } from '#pki';
 import { isSignedBy, parseRevocations, readBytes, readCertificates, recordFound, renewRevocationList } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { apiServerUser } from '../plan/applications.js';
 import type { Plan } from '../plan/plan.js';
 import { usersOf } from '../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../text/shown.js';
@@ -17,6 +16,7 @@ import { listCaFolders } from '../workspace/rotation-stage.js';
 import type { Session } from '../workspace/session.js';
 import { readKnownChains } from './ca-checks.js';
 import { selectFromLedgers } from './find.js';
+import { kubeadmProfiles } from './inventory/foreign.js';
 
 const maxFilesPerFolder = 10_000;
 const maxNames = 10;
@@ -55,10 +55,9 @@ function profileOf(plan: Plan | undefined, { commonName, extendedUsages, names }
   return allows('serverAuth') && namesMember ? 'server' : 'client';
 }
 
-/** These are observed on kubeadm's hosts, and Kubernetes must not lose them when a user is removed. */
-const isOfKubeadm = ({ cluster, members }: Plan, { commonName }: Certificate): boolean =>
-  cluster.kubeadm !== undefined &&
-  [apiServerUser, 'kube-etcd-healthcheck-client', ...members.map(({ name }) => name)].includes(commonName);
+/** These are observed and renewed on kubeadm's hosts. */
+const isOfKubeadm = ({ cluster }: Plan, path: string): boolean =>
+  cluster.kubeadm !== undefined && Object.keys(kubeadmProfiles).some((own) => basename(own) === basename(path));
 
 const readSigningCertificate = async (dir: string): Promise<Certificate | undefined> =>
   (await readKnownChains(dir)).find(({ folder }) => folder === pkiFolder)?.certificate;
@@ -78,7 +77,7 @@ export async function recordFoundCertificates(
   const found: FoundCertificate[] = [];
   for (const path of await listCandidates(dir, folders)) {
     const chain = await readCertificates(path).catch(() => undefined);
-    if (chain === undefined || chain[0].isAuthority || isOfKubeadm(plan, chain[0])) continue;
+    if (chain === undefined || chain[0].isAuthority || isOfKubeadm(plan, path)) continue;
     if (descendsFrom(chain, ca)) found.push({ certificate: chain[0], profile: profileOf(plan, chain[0]), path });
   }
   return withDirLedger({ dir }, (ledger) => recordFound(ledger, found, now));

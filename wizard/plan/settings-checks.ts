@@ -112,10 +112,18 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placem
 }
 
 /** The names of the settings that a plan can't have, each with the reason. */
-export const findRefusedSettings = (settings: Settings, cluster: Placement): readonly (readonly [string, string])[] =>
-  check(settings, {}, [], cluster)
-    .filter(({ severity }) => severity === 'error')
-    .map(({ path, what }) => [String(path[0]), what]);
+export function findRefusedSettings(settings: Settings, cluster: Placement): readonly (readonly [string, string])[] {
+  const errorsOf = (some: Settings) => check(some, {}, [], cluster).filter(({ severity }) => severity === 'error');
+  // An error of a combination has no path. Its cause is a setting without which it disappears.
+  const causesOf = (what: string): string[] =>
+    Object.keys(settings).filter((name) => {
+      const { [name]: _, ...others } = settings;
+      return errorsOf(others).every((error) => error.what !== what);
+    });
+  return errorsOf(settings).flatMap(({ path, what }) =>
+    (path.length > 0 ? path : causesOf(what)).map((name) => [String(name), what] as const),
+  );
+}
 
 function clusterSettings(parts: PlanParts): PlanFinding[] {
   return parts.settings === undefined ? [] : check(parts.settings, {}, ['cluster', 'settings'], parts);

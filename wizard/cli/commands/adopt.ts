@@ -1,8 +1,20 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
-import { ensureFolder, parseCertificate, privateMode, publicMode, readClientFiles, writeNewFile } from '#pki';
+import {
+  authorityPublicKey,
+  emptyCrlNote,
+  ensureFolder,
+  isTokenUri,
+  parseCertificate,
+  privateMode,
+  publicMode,
+  readClientFiles,
+  validateAuthorityChain,
+  writeNewFile,
+} from '#pki';
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { importCa } from '../../certificates/ca.js';
 import { importCaHistory } from '../../certificates/earlier.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
@@ -15,6 +27,8 @@ import { enableAuthHint, expiredCertificatesHint } from '../../operations/adopt/
 import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/look.js';
 import { detectExternalManager } from '../../operations/adopt/owner.js';
 import { refreshAdoptedMembers, requireOneCluster } from '../../operations/adopt/refresh.js';
+import { withTemporaryClient } from '../../operations/adopt/temporary-client.js';
+import { applyPlanFiles } from '../../operations/apply/files.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
@@ -25,7 +39,10 @@ import { requireSameCa } from '../../workspace/adopted-ca.js';
 import { adoptedHeader, recordAdoptedMembers, recordClients } from '../../workspace/adoption.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { kitFiles, planFile, runFolder } from '../../workspace/layout.js';
+import { withLock } from '../../workspace/lock.js';
+import { reopenWorkspace } from '../../workspace/workspace.js';
 import { printPlanFinding } from '../report.js';
+import { confirmWarnings, type OpenedCa, readSuppliedCa } from './cert/supplied-ca.js';
 import type { Context } from './command.js';
 import { printDoctorFindings, withAllEndpoints } from './doctor.js';
 import { type Options, resolveOptionalPath } from './options.js';
@@ -42,50 +59,94 @@ export async function adoptCommand(context: Context, given: Options<'adopt'>): P
 }
 
 async function adopt(context: Context, given: Options<'adopt'>, existing: Plan | undefined): Promise<ExitCode> {
-  const { dir, terminal, signal } = context;
+  const { dir } = context;
+  if (existing !== undefined && given.caKey !== undefined)
+    throw usageError(`${dir} already has a plan`, [
+      { command: ['cert', 'ca-import', given.cacert ?? 'CA-CERTIFICATE', given.caKey] },
+    ]);
   if (existing !== undefined && !runtimeFor(existing).layout.hasMemberFiles) return refresh(context, given, existing);
   if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
   if (existing !== undefined) {
     const hint = 'choose another folder with --dir';
     throw new WizardError('plan-differs', `${join(dir, planFile)} already exists`, { hint });
   }
-  return withAllEndpoints(context, given, async (store) => {
-    const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
-    if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
-    const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
-    const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external });
-    const path = await writePlan(context, plan, store);
-    await ensureFolder(join(dir, runFolder));
-    const names = plan.members.map((member) => member.name);
-    const runtime = runtimeFor(plan);
-    if (!(await runtime.driver.isManaged(dir))) await recordAdoptedMembers(dir, names);
-    await recordDeclaredAccess(dir, plan.access);
-    await protectFromGit(dir, plan);
-    const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
-    const clients = await discoverClientCertificates(files, store.tls.ca ?? '');
-    await recordClients(dir, clients);
-    const hasKit = await keepCredentials(dir, store);
-    const unsafe = dedupeAndSortFindings([
-      ...(await examineUnmanagedCluster(store, context)),
-      ...(await openPeerPortFindings(running.members, signal)),
-    ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
-    if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });
-    else {
-      terminal.result(terminal.path(path));
-      printDoctorFindings(terminal, unsafe);
-    }
-    sayWritten(context, plan, leftOut);
-    if (given.cacert !== undefined)
-      for (const line of await importCaHistory(context, plan, given.cacert)) terminal.say(line);
-    if (lostNames.length > 0)
-      terminal.say(
-        `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
-      );
-    if (await needsCaImport(plan, dir)) sayNext(context, given, hasKit);
-    else terminal.say(`next: ${command('apply')}`);
-    for (const line of runtime.texts.adoption(dir)) terminal.say(line);
-    return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
-  });
+  const ca = await readCa(context, given);
+  if (ca === undefined || given.cert !== undefined)
+    return withAllEndpoints(context, given, (store) => adoptStore(context, given, store, ca));
+  return withTemporaryClient(ca, context.now(), (files) =>
+    withAllEndpoints(context, { ...given, ...files }, (store) =>
+      adoptStore(context, given, { ...store, paths: { ca: store.paths.ca } }, ca),
+    ),
+  );
+}
+
+/** Checks the CA, and asks for its passphrase, before anything is written. */
+async function readCa(context: Context, { cacert, caKey }: Options<'adopt'>): Promise<OpenedCa | undefined> {
+  if (caKey === undefined) return undefined;
+  if (cacert === undefined) throw usageError('--ca-key needs --cacert', "add --cacert with the CA's certificate");
+  const ca = await readSuppliedCa(context, cacert, { key: caKey });
+  validateAuthorityChain({ ...ca, key: authorityPublicKey(ca.key), now: context.now() });
+  return { ...ca, passphrase: isTokenUri(caKey) ? undefined : (ca.passphrase ?? (await context.passphrases.forNew())) };
+}
+
+async function adoptStore(
+  context: Context,
+  given: Options<'adopt'>,
+  store: StoreHandle,
+  ca: OpenedCa | undefined,
+): Promise<ExitCode> {
+  const { dir, terminal, signal } = context;
+  const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
+  if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
+  const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
+  const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external });
+  const path = await writePlan(context, plan, store);
+  await ensureFolder(join(dir, runFolder));
+  const names = plan.members.map((member) => member.name);
+  const runtime = runtimeFor(plan);
+  if (!(await runtime.driver.isManaged(dir))) await recordAdoptedMembers(dir, names);
+  await recordDeclaredAccess(dir, plan.access);
+  await protectFromGit(dir, plan);
+  const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
+  const clients = await discoverClientCertificates(files, store.tls.ca ?? '');
+  await recordClients(dir, clients);
+  const hasKit = ca === undefined && (await keepCredentials(dir, store));
+  const unsafe = dedupeAndSortFindings([
+    ...(await examineUnmanagedCluster(store, context)),
+    ...(await openPeerPortFindings(running.members, signal)),
+  ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
+  if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });
+  else {
+    terminal.result(terminal.path(path));
+    printDoctorFindings(terminal, unsafe);
+  }
+  sayWritten(context, plan, leftOut);
+  await withLock(dir, context, () => importAndApply(context, given, plan, ca));
+  if (lostNames.length > 0)
+    terminal.say(
+      `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
+    );
+  if (await needsCaImport(plan, dir)) sayNext(context, given, hasKit);
+  else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
+  for (const line of runtime.texts.adoption(dir)) terminal.say(line);
+  return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
+}
+
+async function importAndApply(
+  context: Context,
+  given: Options<'adopt'>,
+  plan: Plan,
+  ca: OpenedCa | undefined,
+): Promise<void> {
+  const { dir, terminal } = context;
+  if (ca !== undefined && (await needsCaImport(plan, dir))) {
+    const notes = await importCa(context, ca, { plan, confirmWarnings: confirmWarnings(context, given) });
+    terminal.done(`imported the CA ${ca.certificates[0].commonName}`);
+    for (const note of notes) if (note !== emptyCrlNote) terminal.say(`note: ${note}`);
+  }
+  const caFile = given.caKey ?? given.cacert;
+  if (caFile !== undefined) for (const line of await importCaHistory(context, plan, caFile)) terminal.say(line);
+  if (ca !== undefined) await applyPlanFiles(context, (await reopenWorkspace(context)).plan);
 }
 
 /** Follows the membership changes that another tool has made. */

@@ -18,12 +18,13 @@ const catalogue = {
       'write a plan for a cluster that was set up by other means, and report its security problems; the cluster is not changed',
     options: {
       ...connectionOptions,
+      '--ca-key <file>': 'the key of --cacert: imports the CA too, and needs no client certificate',
       '--name <name>': 'name of the cluster in the plan; by default etcd',
       '--external': 'another tool, such as Ansible, keeps running the members; kubeadm and k3s are recognised',
       ...jsonOption,
     },
     examples: {
-      'quorate adopt --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert root.crt --key root.key':
+      'quorate adopt --endpoints https://10.0.0.1:2379 --cacert ca.crt --ca-key ca.key':
         'one endpoint is enough; exit code 2 if something is unsafe',
       'quorate adopt': 'updates the members in the plan after kubeadm or another tool has changed them',
     },

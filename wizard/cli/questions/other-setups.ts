@@ -1,6 +1,9 @@
 // What the wizard offers besides a new cluster.
 
 import type { Finding } from '../../errors/finding.js';
+import type { Plan } from '../../plan/plan.js';
+import { userNameRule } from '../../plan/rules.js';
+import { prefixQuestion, roleQuestion } from './access-tasks.js';
 import { type Answers, textAnswer } from './question.js';
 import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask } from './task.js';
 
@@ -14,9 +17,13 @@ function checkWords(text: string): Finding | undefined {
 
 const tlsFiles = {
   cacert: 'CA certificate',
+  'ca-key': 'Key of the CA, to issue certificates',
   cert: 'Client certificate, preferably of root',
   key: 'Key of that certificate',
 };
+
+const isUnneeded = (id: string, answers: Answers): boolean =>
+  Boolean(answers['ca-key']) && ['cert', 'key'].includes(id);
 
 const adoption: MenuTask = {
   id: 'adopt',
@@ -30,12 +37,15 @@ const adoption: MenuTask = {
       ),
     ),
   ],
+  skips: isUnneeded,
   confirmation: 'here',
   command: (answers: Answers) => [
     'adopt',
     '--endpoints',
     ...wordsOf(textAnswer(answers, 'endpoints')),
-    ...Object.keys(tlsFiles).flatMap((id) => (answers[id] ? [`--${id}`, textAnswer(answers, id)] : [])),
+    ...Object.keys(tlsFiles).flatMap((id) =>
+      answers[id] && !isUnneeded(id, answers) ? [`--${id}`, textAnswer(answers, id)] : [],
+    ),
   ],
 };
 
@@ -56,3 +66,30 @@ const certificates: MenuTask = {
 };
 
 export const otherSetups: readonly MenuTask[] = [adoption, certificates];
+
+/** Not a valid name of a role. */
+const newRole = 'a new role';
+
+/** Adds a user to an adopted cluster, which may have no roles yet. */
+export function firstUserTask(plan: Plan): MenuTask {
+  const role = roleQuestion(plan);
+  const forPrefix = { value: newRole, label: newRole, description: 'reads and writes the keys with a prefix' };
+  return {
+    id: 'first-user',
+    label: 'add a user',
+    description: 'with a client kit to hand over',
+    questions: [
+      createTextQuestion('name', 'User name', 'ann', userNameRule),
+      { ...role, default: newRole, choices: [forPrefix, ...role.choices] },
+      prefixQuestion,
+    ],
+    skips: (id, answers) => id === prefixQuestion.id && answers.role !== newRole,
+    confirmation: 'here',
+    command: ({ name, role, prefix }) => [
+      'user',
+      'add',
+      String(name),
+      role === newRole ? `--readwrite=${prefix}` : `--role=${role}`,
+    ],
+  };
+}

@@ -15,6 +15,8 @@ export interface MenuTask {
   readonly description: string;
   /** Asked in this order. */
   readonly questions: readonly Question[];
+  /** Whether earlier answers make this question unnecessary. */
+  readonly skips?: (id: string, answers: Answers) => boolean;
   /** Who asks for confirmation: the wizard, or the command itself. None is needed for commands that only read. */
   readonly confirmation: 'here' | 'by the command' | 'not needed';
   /** The words of the command, after `quorate`. */

@@ -4,17 +4,22 @@ import { readText } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { readAccess } from '../../../access/live.js';
 import { toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../../certificates/earlier.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { clientRoles, distinctClients, readClientCertificates } from '../../../operations/adopt/clients.js';
+import { addUsers, createPlanEditOptions } from '../../../operations/users/add.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { servesKubernetes } from '../../../store/client.js';
+import { userNameRule } from '../../../plan/rules.js';
+import { servesKubernetes, withRootClient } from '../../../store/client.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import { adminFiles } from '../../../workspace/admin-files.js';
-import { recordClients, recordedClients } from '../../../workspace/adoption.js';
+import { isAdopted, type KnownClient, recordClients, recordedClients } from '../../../workspace/adoption.js';
+import { withDirLedger } from '../../../workspace/authority.js';
 import { kitFiles } from '../../../workspace/layout.js';
-import { confirmChange } from '../../questions/ask.js';
+import { roleQuestion } from '../../questions/access-tasks.js';
+import { chooseOne, confirmChange } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
@@ -24,6 +29,52 @@ export function disableAuthHint({ members }: Plan, dir: string): string {
   const files = { cacert: kit.ca, cert: kit.certificate, key: kit.key };
   const flags = Object.entries(files).map(([flag, file]) => `--${flag} ${quoteShellIfNeeded(join(dir, file))}`);
   return `to undo it: etcdctl --endpoints ${quoteShellIfNeeded(members.map(clientUrl).join(','))} ${flags.join(' ')} auth disable`;
+}
+
+/** Those found at adoption, and those of `--clients`, which are recorded. */
+async function knownClients(
+  context: Context,
+  plan: Plan,
+  given: Options<'bootstrap'>,
+): Promise<readonly KnownClient[]> {
+  const { dir } = context;
+  const named = await readClientCertificates(
+    given.clients ?? [],
+    await readText(join(dir, (await adminFiles(dir)).ca)),
+  );
+  const clients = distinctClients([...(await recordedClients(dir)), ...named]);
+  if (named.length > 0) await recordClients(dir, clients);
+  await recordFoundCertificates(plan, dir, context.now());
+  return clients;
+}
+
+/** Not a valid name of a role. */
+const noUser = { value: 'no user', label: 'no user', description: 'it is locked out once auth is enabled' };
+
+/** Asks for a role for each known client that enabling auth would lock out, and adds those users. */
+export async function offerClientUsers(context: Context, plan: Plan, given: Options<'bootstrap'>): Promise<void> {
+  const { dir, signal, now } = context;
+  if (!(await isAdopted(dir)) || (await needsCaImport(plan, dir))) return;
+  const live = await withRootClient(plan, dir, async (client) =>
+    (await client.auth.status({ signal })).enabled ? undefined : readAccess(client, signal),
+  );
+  if (live === undefined) return;
+  const isRevoked = (subject: string): Promise<boolean> =>
+    withDirLedger(context, (ledger) => {
+      const entries = [...ledger.select({ now: now(), subject })];
+      return entries.length > 0 && entries.every(({ revocation }) => revocation !== undefined);
+    });
+  const declared = toUsersAndRoles(plan.access);
+  for (const client of await knownClients(context, plan, given)) {
+    const { name, file } = client;
+    const hasRole = clientRoles(client, live, declared).length > 0;
+    if (hasRole || userNameRule(name) !== undefined || (await isRevoked(name))) continue;
+    const question = `${name} (${quoteIfNeeded(file)}) would be locked out. Role for its user`;
+    const role = await chooseOne(question, [...roleQuestion(plan).choices, noUser]);
+    if (role === noUser.value) continue;
+    if (declared.users.has(name)) await context.run(['user', 'grant', name, role]);
+    else await addUsers(createPlanEditOptions(context), [{ name, roles: [role], password: false }]);
+  }
 }
 
 /**
@@ -37,14 +88,8 @@ export async function confirmLockout(
   client: EtcdClient,
   given: Options<'bootstrap'>,
 ): Promise<void> {
-  const { terminal, dir, signal } = context;
-  const named = await readClientCertificates(
-    given.clients ?? [],
-    await readText(join(dir, (await adminFiles(dir)).ca)),
-  );
-  const clients = distinctClients([...(await recordedClients(dir)), ...named]);
-  if (named.length > 0) await recordClients(dir, clients);
-  await recordFoundCertificates(plan, dir, context.now());
+  const { terminal, signal } = context;
+  const clients = await knownClients(context, plan, given);
   const [live, declared] = [await readAccess(client, signal), toUsersAndRoles(plan.access)];
   terminal.say('with auth enabled, a client needs a user with the common name of its certificate, and a role');
   for (const each of clients) {

@@ -12,6 +12,7 @@ import {
 import { certificateDeviceId } from '../../../access/records/devices.js';
 import type { IssuedCertificate } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
+import { resolveCertificateFiles } from '../../../certificates/earlier.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import {
   findSameKeyCertificates,
@@ -122,8 +123,9 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   const reason = parseReason(given);
   const plan = await readPlanOrStandalone(context);
   const { issued, renewable } = await synchronizePortal(plan, dir, now);
+  const names = await resolveCertificateFiles(context, given.names);
   const { chosen, spared } = await withDirLedgers(context, (ledgers) => {
-    const found = choose(ledgers, given.names, reason, now);
+    const found = choose(ledgers, names, reason, now);
     const others = reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], found.chosen, given.names);
     return {
       ...found,

@@ -30,7 +30,7 @@ export const readChain = async (
   given: Options<'cert ca-install'>,
 ): Promise<SuppliedCa['certificates']> => [...(await readCertificates(resolve(file))), ...(await readRoots(given))];
 
-interface OpenedCa extends SuppliedCa {
+export interface OpenedCa extends SuppliedCa {
   /** The CA passphrase, if it opened the key. */
   readonly passphrase: string | undefined;
 }

@@ -29,6 +29,7 @@ import { nextUserId } from '../../questions/user-questions.js';
 import { reportError } from '../../report.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
+import { continueAfterAdoption } from './after-adoption.js';
 import { createSetupChecks } from './checks.js';
 import { answersFromOptions } from './given-answers.js';
 import { runUntilDone } from './run-task.js';
@@ -163,7 +164,7 @@ export async function interviewForSetup(
     const other = otherSetups.find(({ id }) => id === answers.run);
     if (other !== undefined) {
       const code = await runUntilDone(context, other);
-      if (code !== backAnswer) return code;
+      if (code !== backAnswer) return other.id === 'adopt' ? continueAfterAdoption(context, code) : code;
       interview.reopen('run');
       continue;
     }

@@ -43,8 +43,9 @@ export async function askForCommand(
   task: MenuTask,
   answers: Record<string, Answer> = {},
 ): Promise<readonly string[] | typeof backAnswer> {
-  const { questions, command } = task;
+  const { command, skips } = task;
   for (let at = 0; at >= 0; ) {
+    const questions = task.questions.filter(({ id }) => skips?.(id, answers) !== true);
     const question = questions[at];
     if (question !== undefined) {
       const answer = await prompter.ask(withDefaultAnswer(question, answers[question.id]), true);

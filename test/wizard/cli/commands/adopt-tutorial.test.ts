@@ -1,0 +1,111 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cp, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { ExecutionContext } from 'ava';
+import { temporaryFolder } from '../../../certificates.js';
+import { judge } from '../../../judges.js';
+import { OpensslCa } from '../../../openssl-ca.js';
+import { freePorts } from '../../../ports.js';
+import { inKit } from '../../../shell.js';
+import { main, runHere } from './quorate.js';
+import { answer, choose, openPane } from './tmux.js';
+
+const execute = promisify(execFile);
+const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'tmux');
+
+/** One member that advertises 0.0.0.0 and the default peer URL. Its client patroni has three days left. */
+async function startTutorialEtcd(t: ExecutionContext) {
+  const home = await temporaryFolder(t);
+  const ca = new OpensslCa(join(home, 'certs'));
+  ca.issue('server', { names: 'IP:127.0.0.1' });
+  ca.issue('patroni', { days: 3 });
+  const [port, peerPort] = await freePorts(2);
+  const endpoint = `https://127.0.0.1:${port}`;
+  const flags = `--listen-client-urls ${endpoint} --advertise-client-urls https://0.0.0.0:${port}
+    --listen-peer-urls http://127.0.0.1:${peerPort} --initial-advertise-peer-urls http://localhost:${peerPort}
+    --initial-cluster default=http://localhost:${peerPort}
+    --cert-file server.crt --key-file server.key --trusted-ca-file ca.crt --client-cert-auth`;
+  const etcd = spawn('etcd', flags.split(/\s+/), { cwd: ca.folder, stdio: 'ignore' });
+  const ended = once(etcd, 'exit');
+  t.teardown(async () => {
+    etcd.kill('SIGKILL');
+    await ended;
+  });
+  const put = (name: string) =>
+    execute('etcdctl', ['--endpoints', endpoint, ...ca.options(name), '--command-timeout=60s', 'put', '/a', 'b']);
+  await put('patroni');
+  return { home, ca, endpoint, put, dir: join(home, 'dir') };
+}
+
+test('expiry and revocation cover the certificates that an adopted CA has issued', async (t) => {
+  const { home, ca, endpoint, dir } = await startTutorialEtcd(t);
+  const run = async (code: number, ...words: readonly string[]): Promise<string> => {
+    const { stdout, stderr, ...ended } = await runHere([...words, '--dir', dir]);
+    t.is(ended.code, code, `${words.join(' ')}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  };
+  const serials = [ca.issue('former'), ca.issue('by-name')];
+  ca.revoke('former', 'crl.pem');
+  const connection = ['--endpoints', endpoint, ...ca.options('patroni')];
+  t.regex(await run(1, 'doctor', ...connection), /next: enabling it locks out every client without a user/);
+  await run(2, 'adopt', ...connection);
+  const imported = await run(0, 'cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
+  t.regex(imported, /recorded 4 existing certificates.*\nimported 1 revocation from .*crl\.pem/);
+  await run(0, 'apply');
+  await run(0, 'user', 'add', 'patroni', '--role', 'root');
+
+  const diagnosis = await run(1, 'doctor');
+  t.regex(diagnosis, /certificate of patroni \(.*certs\/patroni\.crt\) expires/);
+  t.notRegex(diagnosis, /peer|http:\/\/localhost|cert revoke by-name/);
+  t.regex(await run(2, 'cert', 'renew', '--check'), /patroni/);
+  ca.issue('patroni');
+  await run(0, 'cert', 'renew', '--check');
+
+  const bySerial = ca.issue('by-serial');
+  serials.push(bySerial, ca.issue('by-file'));
+  await rename(ca.path('by-file.crt'), join(home, 'sent.crt'));
+  await run(0, 'cert', 'revoke', 'by-name', bySerial, join(home, 'sent.crt'), '--yes');
+  const other = new OpensslCa(join(home, 'other'));
+  other.issue('stranger');
+  t.regex(await run(1, 'cert', 'revoke', other.path('stranger.crt'), '--yes'), /was not signed by the CA/);
+  t.regex(await run(1, 'cert', 'revoke', ca.path('ca.crt'), '--yes'), /can't revoke itself/);
+  t.regex(await run(1, 'cert', 'revoke', 'db', '--yes'), /has no certificate "db"/);
+  const list = join(dir, 'members/default/etc/quorate-crl/ca.crl.der');
+  const { stdout } = await execute('openssl', ['crl', '-inform', 'DER', '-in', list, '-noout', '-text']);
+  t.deepEqual([...(stdout.match(/(?<=Serial Number: )\w+/g) ?? [])].sort(), serials.sort());
+});
+
+test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existing client keeps access", async (t) => {
+  const { home, ca, endpoint, put, dir } = await startTutorialEtcd(t);
+  const pane = openPane(t, `cd ${ca.folder}; ${process.execPath} ${main} --dir ${dir}`, { rows: 150, columns: 220 });
+  const reply = async (question: string, text = ''): Promise<void> => {
+    await pane.shows(new RegExp(`^\\? ${question}`, 'm'));
+    if (text === '') pane.press('Enter');
+    else answer(pane, text);
+  };
+  await choose(pane, 'Where', 'it exists already');
+  await reply('Endpoint', endpoint);
+  await reply('CA certificate', 'ca.crt');
+  await reply('Key of the CA', 'ca.key');
+  await reply('Run it');
+  await reply('.*[Pp]assphrase');
+  await reply('Roles have no effect');
+  await choose(pane, 'patroni .* would be locked out', 'root');
+  await choose(pane, 'server .* would be locked out', 'no user');
+  await pane.shows(/keeps access: patroni.*\n.*would be locked out: server/);
+  await reply('Enable auth', 'y');
+  await reply('Give a new user access');
+  await reply('User name');
+  await choose(pane, 'Role', 'a new role');
+  await reply('Key prefix');
+  await reply('Run it');
+  await pane.shows(/ended with 0/);
+
+  await cp(join(dir, 'users/ann'), join(home, 'ann'), { recursive: true });
+  t.is((await inKit(join(home, 'ann'), 'ann', 'etcdctl put /shop/a b')).stdout, 'OK\n');
+  t.regex((await inKit(join(home, 'ann'), 'ann', 'etcdctl put /a b')).stderr, /permission denied/);
+  t.is((await put('patroni')).stdout, 'OK\n');
+  await t.throwsAsync(put('server'), { message: /permission denied/ });
+});

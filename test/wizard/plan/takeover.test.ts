@@ -1,0 +1,63 @@
+import test from 'ava';
+import type { FlagType } from '../../../wizard/engine/etcd-flags.js';
+import { etcdFlags } from '../../../wizard/engine/etcd-flags.js';
+import { accountForSettings } from '../../../wizard/operations/adopt/takeover/account.js';
+import { fromArguments } from '../../../wizard/operations/adopt/takeover/old-settings.js';
+import { withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.js';
+import { parsePlanText } from '../../../wizard/plan/parse.js';
+import type { Member } from '../../../wizard/plan/plan.js';
+import { memberSettings } from '../../../wizard/runtime/member-settings.js';
+
+const before =
+  'version: 1\ncluster: { name: a, engine: etcd, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';
+
+function read(text: string) {
+  const { plan } = parsePlanText(text, 'quorate.yaml');
+  const member = plan.members[0] as Member;
+  const placement = { certificates: '/c', revocations: '/r', data: '/d', hasOwnHost: true };
+  return { plan, member, variables: memberSettings(plan, member, placement) };
+}
+
+function takeOver(...args: readonly string[]) {
+  const { plan, member } = read(before);
+  const account = accountForSettings(plan, member, fromArguments(args), '3.5.30');
+  const text = withMemberSettings(before, account.member);
+  return { text, kinds: account.outcomes.map(({ kind }) => kind), variables: read(text).variables };
+}
+
+const samples: Readonly<Record<FlagType, string>> = {
+  text: 'sample',
+  list: 'sample',
+  boolean: 'true',
+  number: '150',
+  duration: '7s',
+  urls: 'https://10.0.0.9:4001',
+};
+
+test('every flag of etcd has one outcome, and the new member has its value if it is reported as kept', (t) => {
+  for (const [flag, { type }] of [...etcdFlags, ['from-the-future', { type: 'text' }] as const]) {
+    const { kinds, variables } = takeOver(`--${flag}=${samples[type]}`);
+    const value = variables[`ETCD_${flag.toUpperCase().replaceAll('-', '_')}`] ?? '';
+    t.is(kinds.length, 1, flag);
+    if (kinds[0] !== 'replaced') t.is(value.includes(samples[type]), kinds[0] === 'kept', flag);
+  }
+  const { kinds } = takeOver('--max-wals', '9', '--name=x', '--from-the-future', '--force-new-cluster');
+  t.deepEqual(kinds, ['kept', 'replaced', 'lost', 'lost']);
+});
+
+test('kept listeners never share a port, and the addresses of a host are not taken to another', (t) => {
+  const { text, variables } = takeOver(
+    '--listen-client-urls=https://10.0.0.1:2379,https://10.9.0.1:2379,https://localhost:2379,http://10.0.0.1:4001',
+    '--listen-metrics-urls=http://0.0.0.0:2381',
+  );
+  t.like(variables, {
+    ETCD_LISTEN_CLIENT_URLS: 'https://10.0.0.1:2379,https://127.0.0.1:2379,https://10.9.0.1:2379',
+    ETCD_LISTEN_METRICS_URLS: 'http://0.0.0.0:2381',
+  });
+  t.like(read(withReplacedMember(text, { name: 'm1', host: '10.0.0.2', clientPort: 2379, peerPort: 2380 })).variables, {
+    ETCD_LISTEN_CLIENT_URLS: 'https://10.0.0.2:2379,https://127.0.0.1:2379',
+    ETCD_LISTEN_METRICS_URLS: 'http://0.0.0.0:2381',
+  });
+  for (const url of ['http://10.9.0.1', 'https://example.org'])
+    t.throws(() => read(text.replace('https://10.9.0.1', url)), { code: 'plan-refused' });
+});
