@@ -26,10 +26,12 @@ export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubern
   const enable =
     plan === undefined
       ? {
-          text: `enabling it locks out every client without a user and a role: run ${command('adopt')} with these options, then ${command('bootstrap')}, which first lists those clients`,
+          text: `enabling auth locks out every client without a user and a role: run ${command('adopt')} with these options, then ${command('bootstrap')}, which first lists those clients`,
         }
       : { command: ['bootstrap'] };
-  const hint = isKubernetes ? `${missingApiServerUserHint}; then ${renderHint([enable])}` : [enable];
+  const hint = isKubernetes
+    ? `${missingApiServerUserHint}; ${plan === undefined ? '' : 'then '}${renderHint([enable])}`
+    : [enable];
   return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', hint)];
 };
 

@@ -125,5 +125,9 @@ test("for a Kubernetes store, the hint adds the API server's user before enablin
     '/etcdserverpb.Auth/UserList': none,
   });
   const { stdout, stderr } = await quorate(['doctor', '--endpoints', endpoint]);
-  t.regex(stdout, /next: add user kube-apiserver-etcd-client with the role root.*; then etcdctl user add root/, stderr);
+  t.regex(
+    stdout,
+    /next: add user kube-apiserver-etcd-client with the role root.*; enabling auth locks out .*bootstrap/,
+    stderr,
+  );
 });

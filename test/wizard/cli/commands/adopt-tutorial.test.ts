@@ -49,7 +49,7 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   const serials = [ca.issue('former'), ca.issue('by-name')];
   ca.revoke('former', 'crl.pem');
   const connection = ['--endpoints', endpoint, ...ca.options('patroni')];
-  t.regex(await run(1, 'doctor', ...connection), /next: enabling it locks out every client without a user/);
+  t.regex(await run(1, 'doctor', ...connection), /next: enabling auth locks out every client without a user/);
   await run(2, 'adopt', ...connection);
   const imported = await run(0, 'cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
   t.regex(imported, /recorded 4 existing certificates.*\nimported 1 revocation from .*crl\.pem/);

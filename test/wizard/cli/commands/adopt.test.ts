@@ -30,13 +30,7 @@ judges.test(
     const dir = join(folder, 'dir');
     const run = (...words: readonly string[]) => runHere([...words, '--dir', dir]);
     const adopted = await run('adopt', '--endpoints', endpoints[0] ?? '', ...asRoot);
-    // Slow responses depend on the load of this machine.
-    const problems: readonly string[] = adopted.stdout.match(/^(warning|error) .*/gm) ?? [];
-    t.deepEqual(
-      problems.filter((line) => !line.includes('the status request took')),
-      [],
-    );
-    t.is(adopted.code, problems.length === 0 ? 0 : 2, adopted.stdout + adopted.stderr);
+    t.is(adopted.code, 0, adopted.stdout + adopted.stderr);
     t.regex(adopted.stderr, /wrote a plan with 3 members, 1 role, 2 users; nothing was changed on the cluster\n/);
     t.regex(adopted.stderr, /will not include \*\.example\.net: if clients use these names/);
     const { plan } = parsePlanText(await readFile(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
