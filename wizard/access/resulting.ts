@@ -1,10 +1,10 @@
 // What a user can do according to the store, as it is shown after a grant and before an approval.
 
-import { formatEndDate, toPlanExpiry } from '../plan/until.js';
+import { formatEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { quoteIfNeeded } from '../text/shown.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
-import { hasEnded, isAfterRemoval } from './desired/user.js';
+import { isAfterRemoval } from './desired/user.js';
 import { type AccessSite, readAccessFacts } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
 import { formatPermissions } from './words.js';
@@ -20,18 +20,20 @@ export interface UserAccess {
   readonly roles: readonly HeldRole[];
   /** The end date to propose for another role, in the plan's format. Set if all of the user's roles end. */
   readonly proposedUntil: string | undefined;
+  /** Set instead if that date has passed. */
+  readonly endedAt: string | undefined;
 }
 
 export const rolePermissions = (store: UsersAndRoles, role: string): readonly string[] =>
   formatPermissions(effectiveRolePermissions(store, role));
 
 /** A user without roles may be suspended, so the role that they lost last counts. */
-function proposeEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
+function findLastEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
   const lost = facts.log.users.get(name)?.lastLost;
   const suspended = lost !== undefined && isAfterRemoval(facts.removals.get(name), lost.from) ? [lost] : [];
   const dates = (grants.length > 0 ? grants : suspended).map(({ until }) => until);
   const until = dates.includes(undefined) ? undefined : dates.sort().at(-1);
-  return until === undefined || hasEnded({ until }, facts.now) ? undefined : toPlanExpiry(until);
+  return until && toPlanExpiry(until);
 }
 
 /** Pure. @param facts with the permissions of the user's roles */
@@ -40,7 +42,9 @@ export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
   const roles = grants
     .filter(({ state }) => state !== 'pending')
     .map((grant) => ({ ...grant, permissions: rolePermissions(facts.store, grant.role) }));
-  return { name, roles, proposedUntil: proposeEndDate(facts, name, grants) };
+  const end = findLastEndDate(facts, name, grants);
+  const hasPassed = end !== undefined && parseExpiry(end) <= facts.now.getTime();
+  return { name, roles, proposedUntil: hasPassed ? undefined : end, endedAt: hasPassed ? end : undefined };
 }
 
 export interface AccessOfUsers {

@@ -1,5 +1,5 @@
 import { dayMs } from '#pki';
-import { formatTimestamp, quoteValue } from '../text/shown.js';
+import { quoteValue } from '../text/shown.js';
 import type { ValidationRule } from './rules.js';
 
 // The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.
@@ -22,15 +22,18 @@ export function toPlanExpiry(until: string): string {
   return new Date(end).toISOString().replace('.000Z', 'Z');
 }
 
-/** `2027-03-31` for a last day, otherwise `2027-03-31 18:00 UTC`. */
+/** `2027-03-31` for a last day, otherwise `2027-03-31 18:00 UTC`, with seconds if it has any. */
 export function formatEndDate(until: string): string {
   const text = toPlanExpiry(until);
-  return text.includes('T') ? `${formatTimestamp(text)} UTC` : text;
+  return text.includes('T') ? `${text.slice(0, 19).replace('T', ' ').replace(/:00$/, '')} UTC` : text;
 }
 
 export const expiryRule: ValidationRule<string> = (value) =>
   Number.isNaN(parseExpiry(value))
-    ? { what: `${quoteValue(value)} is not a date`, hint: 'examples: 2030-01-31, 2030-01-31T18:00+01:00' }
+    ? {
+        what: `${quoteValue(value)} is not a date`,
+        hint: 'a time needs its zone; examples: 2030-01-31, 2030-01-31T18:00+01:00',
+      }
     : undefined;
 
 const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs };

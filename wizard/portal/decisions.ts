@@ -72,7 +72,11 @@ async function checkExistingUser(desk: DecisionContext, invitation: InvitationWi
 }
 
 /** For a requested end date that is later than all of the user's present ones. */
-export function outlastWarning({ name, proposedUntil }: UserAccess, until: string | undefined): string | undefined {
+export function outlastWarning(
+  { name, proposedUntil, endedAt }: UserAccess,
+  until: string | undefined,
+): string | undefined {
+  if (endedAt !== undefined) return `the access of ${name} ended ${formatEndDate(endedAt)}`;
   if (until === undefined || proposedUntil === undefined || parseExpiry(until) <= parseExpiry(proposedUntil))
     return undefined;
   return `this extends the access of ${name} beyond ${formatEndDate(proposedUntil)}`;

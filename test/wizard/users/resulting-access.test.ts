@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { withUser } from '../../../wizard/plan/edit-text.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
-import { main } from '../cli/commands/quorate.js';
+import { main, runHere } from '../cli/commands/quorate.js';
 import { openPane } from '../cli/commands/tmux.js';
 import { done, fails, jsonOf } from '../portal/kits.js';
 import { etcdctlAs } from '../restore/clusters.js';
@@ -38,6 +38,16 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
   pane.press('Enter');
   await pane.shows(/writer: readwrite prefix \/app\/; until 2099-03-31.*ended with 0/s);
 
+  const [lease = ''] = /[0-9a-f]{16}/.exec(await root('lease', 'grant', '3000')) ?? [];
+  await etcdctlAs(cluster, 'con')('put', '/app/leased', '1', `--lease=${lease}`);
+  t.regex(await run('user grant con writer --until 2099-03-31T18:24:39Z'), /until 2099-03-31 18:24:39 UTC/);
+  await run('user grant con writer --until 1d');
+  const later = (line: string) => runHere([...line.split(' '), '--dir', cluster.dir], 2);
+  await later('apply');
+  t.regex((await later('user show con')).stdout, /the role writer ended \d{4}-/);
+  t.regex((await later('user grant con con-writer2')).stderr, /warning: the access of con ended .* has no end date/);
+  t.regex((await later('user remove con --yes')).stderr, /leases on keys .*\n.*\/app\/leased/);
+
   await root('user', 'add', 'alex', '--no-password');
   await root('user', 'grant-role', 'alex', 'root');
   t.regex(
@@ -68,9 +78,11 @@ judge('etcd', 'etcdctl').test('the history tells who could access a key when, an
   };
   const grantDirectly = async () => {
     await etcdctlAs(cluster, 'root')('role', 'grant-permission', 'writer', 'write', '/päy/a');
-    return run('apply');
+    t.regex(await run('access history --at today'), /the history lacks changes in the store to writer; quorate upkeep/);
+    await run('upkeep');
+    t.regex(await run('access history --key /päy/a'), /^a change by "unknown" has the time at which it was detected/);
   };
-  const steps: readonly (readonly [() => Promise<string>, ...expected: string[]])[] = [
+  const steps: readonly (readonly [() => Promise<unknown>, ...expected: string[]])[] = [
     [() => run('role grant writer --readwrite /päy/'), `app readwrite ${me}`],
     [() => run('role revoke writer --write /päy/'), `app read ${me}`],
     [applyEdit('/päy/', '/other/', 'access apply')],

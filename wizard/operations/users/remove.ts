@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
-import { approvedUsers } from '../../access/history/log.js';
+import { accessLog, approvedUsers } from '../../access/history/log.js';
 import { syncPortalRecords } from '../../access/records/administration.js';
 import { readRoster } from '../../access/records/roster.js';
 import { readRolePermissions } from '../../access/rights.js';
@@ -159,14 +159,17 @@ const noLeases: LeaseSearch = { leases: [], unseen: 0, leasesError: undefined };
 
 /** The user is removed even if the leases can't be listed. */
 async function searchLeases(
-  { dir, signal }: RemoveUserOptions,
+  { dir, name, signal }: RemoveUserOptions,
   plan: Plan,
   roles: readonly string[],
 ): Promise<LeaseSearch> {
-  const search = async (client: EtcdClient, late: AbortSignal): Promise<LeaseSearch> => ({
-    ...(await findWritableLeases(client, await readRolePermissions(client, roles, late), late)),
-    leasesError: undefined,
-  });
+  // A lease outlasts the role with which it was created.
+  const former = accessLog(await openHistoryFile(dir).read()).users.get(name)?.ended;
+  const search = async (client: EtcdClient, late: AbortSignal): Promise<LeaseSearch> => {
+    const ended = (await client.auth.roleList({ signal: late })).filter((role) => former?.has(role));
+    const permissions = await readRolePermissions(client, [...new Set([...roles, ...ended])], late);
+    return { ...(await findWritableLeases(client, permissions, late)), leasesError: undefined };
+  };
   try {
     return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => search(client, late)));
   } catch (error) {

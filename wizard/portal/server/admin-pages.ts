@@ -108,10 +108,15 @@ const roleList = (roles: readonly HeldRole[]): Markup =>
   html`<ul>${roles.map((role) => html`<li>${describeRole(role)}</li>`)}</ul>`;
 
 /** The end date that the approver accepts or changes. */
-function endDateField({ now }: AdminView, request: AccessRequestTerms, { name, proposedUntil }: UserAccess): Markup {
+function endDateField(
+  { now }: AdminView,
+  request: AccessRequestTerms,
+  { name, proposedUntil, endedAt }: UserAccess,
+): Markup {
   const field = (label: string, value = ''): Markup =>
     html`<label>Last day of access (${label})<input type="date" name="until" value="${value}" min="${now.toISOString().slice(0, 10)}"></label>`;
   if (request.until !== undefined) return field('if not as requested');
+  if (endedAt !== undefined) return field(`the access of ${name} ended ${formatEndDate(endedAt)}; empty for none`);
   if (proposedUntil === undefined) return field('optional');
   return html`<input type="hidden" name="proposed" value="${proposedUntil}">
 ${field(`as for the other roles of ${name}; clear it for none`, proposedUntil.slice(0, 10))}`;

@@ -1,13 +1,19 @@
+import { isDeepStrictEqual } from 'node:util';
 import { intervalOf } from '#cluster';
 import { dayMs } from '#pki';
 import { eventColumns, grantColumns, toCsv } from '../../../access/history/csv.js';
 import type { AccessHistory } from '../../../access/history/events.js';
+import { unknownAuthor } from '../../../access/history/events.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
-import { type KeyAccess, keyAccessFromHistory } from '../../../access/history/permissions.js';
+import { accessLog } from '../../../access/history/log.js';
+import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../access/history/permissions.js';
 import { describeEvent, describeRanges } from '../../../access/history/words.js';
 import { synchronizeHistory } from '../../../access/records/synchronize.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { formatNames } from '../../../operations/users/reconcile-report.js';
+import { observeStore } from '../../../operations/users/report.js';
+import type { Plan } from '../../../plan/plan.js';
 import { expiryRule, parseExpiry } from '../../../plan/until.js';
 import { didYouMean } from '../../../text/nearest.js';
 import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
@@ -16,7 +22,8 @@ import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** The whole day in UTC, or one moment. @throws WizardError `usage` */
-function periodOf({ at }: Options<'access history'>): readonly [start: number, end: number] {
+function periodOf(given: Options<'access history'>, now: Date): readonly [start: number, end: number] {
+  const at = given.at === 'today' ? now.toISOString().slice(0, 10) : given.at;
   if (at === undefined) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
   const finding = expiryRule(at);
   if (finding !== undefined) throw usageError(`--at: ${finding.what}`, finding.hint);
@@ -28,11 +35,13 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   if (given.key !== undefined && given.events === true) throw usageError('--key and --events exclude each other');
   if (given.key === '') throw usageError('--key may not be empty');
-  const [start, end] = periodOf(given);
-  const { history: all, isComplete } = await synchronizeHistory(await readPlan(context), dir);
+  const [start, end] = periodOf(given, context.now());
+  const plan = await readPlan(context);
+  const { history: all, isComplete } = await synchronizeHistory(plan, dir);
   if (!isComplete) terminal.warn('neither the cluster nor the portal responds: recent portal events may be missing');
   if (all.length === 0)
     terminal.say(`nothing is recorded yet; while the cluster runs, ${command('apply')} records the present roles`);
+  else await warnOfUnrecordedChanges(context, plan, all);
   const own = all.filter(({ user }) => given.user === undefined || user === given.user);
   if (given.user !== undefined && own.length === 0 && all.length > 0) {
     const names = [...new Set(all.map(({ user }) => user))].filter((user) => user !== '');
@@ -62,6 +71,26 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
     );
 }
 
+/** Changes that were made with etcdctl reach the history only with the next apply or upkeep. */
+async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: AccessHistory): Promise<void> {
+  const observed = await observeStore(plan, context, {});
+  if ('unknown' in observed) return;
+  const [{ roles, users }, log] = [observed.store, accessLog(history)];
+  const loggedRoles = (user: string): string[] => log.users.get(user)?.open.map(({ role }) => role) ?? [];
+  const differing = [
+    ...[...new Set([...roles.keys(), ...log.roles.keys()])].filter(
+      (role) => unloggedPermissions(log, role, roles.get(role), unknownAuthor).length > 0,
+    ),
+    ...[...new Set([...users.keys(), ...log.users.keys()])].filter(
+      (user) => !isDeepStrictEqual(new Set(users.get(user)), new Set(loggedRoles(user))),
+    ),
+  ];
+  if (differing.length > 0)
+    context.terminal.warn(
+      `the history lacks changes in the store to ${formatNames(differing)}; ${command('upkeep')} records them`,
+    );
+}
+
 function formatEnd({ to, until }: Pick<RoleGrant, 'to' | 'until'>): string {
   if (to !== undefined) return formatTimestamp(to);
   return until === undefined ? '-' : `due ${formatTimestamp(until)}`;
@@ -83,6 +112,8 @@ function showKeyAccess({ terminal }: Context, given: Options<'access history'>, 
         grant.allowedBy ?? '-',
       ]),
     ]);
+  if (grants.some(({ grantedBy, allowedBy }) => [grantedBy, allowedBy].includes(unknownAuthor)))
+    terminal.say('a change by "unknown" has the time at which it was detected, and may be older');
   if (grants.some(({ access }) => access === 'unknown'))
     terminal.say("the access is unknown for the time before a role's permissions were first recorded");
 }

@@ -1,10 +1,11 @@
 // What commands that grant a role ask before, and print afterwards.
 
 import { describeRole, type UserAccess } from '../../../access/resulting.js';
+import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { formatEndDate } from '../../../plan/until.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
-import { confirm } from '../../questions/ask.js';
+import { confirm, confirmChange } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import { noEndDate, parseUntilOption } from '../until.js';
 
@@ -24,11 +25,19 @@ export async function chooseEndDate(
   present: UserAccess | undefined,
 ): Promise<string | undefined> {
   if (until !== undefined) return parseUntilOption({ until }, now());
+  const asks = terminal.interactive && yes !== true;
+  if (present?.endedAt !== undefined) {
+    const hint = `--until DATE sets one, and --until ${noEndDate} confirms that it has none`;
+    terminal.warn(
+      `the access of ${present.name} ended ${formatEndDate(present.endedAt)}, and this role has no end date; ${hint}`,
+    );
+    if (asks && !(await confirmChange('Grant it permanently?')))
+      throw new WizardError('cancelled', 'cancelled: nothing was changed');
+  }
   if (present?.proposedUntil === undefined) return undefined;
   const { name, proposedUntil } = present;
   const limit = `access of ${name} was granted until ${formatEndDate(proposedUntil)}`;
-  if (terminal.interactive && yes !== true)
-    return (await confirm(`The ${limit}. End this role then too?`)) ? proposedUntil : undefined;
+  if (asks) return (await confirm(`The ${limit}. End this role then too?`)) ? proposedUntil : undefined;
   terminal.warn(
     `the ${limit}, but this role has no end date; --until ${proposedUntil} sets it, and --until ${noEndDate} confirms that it has none`,
   );

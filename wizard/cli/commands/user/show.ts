@@ -1,5 +1,6 @@
 import { stateOf } from '#pki';
 import type { RoleReport } from '../../../access/desired/report.js';
+import { accessLog } from '../../../access/history/log.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
@@ -8,6 +9,7 @@ import { describeCredential, listCredentials, namesWithPassword } from '../../..
 import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import type { Plan } from '../../../plan/plan.js';
+import { formatEndDate } from '../../../plan/until.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';
@@ -44,6 +46,11 @@ export async function userShowCommand(context: Context, given: Options<'user sho
     `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,
   );
   for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
+  const lost = accessLog(view.history).users.get(name)?.lastLost;
+  if (roles.length === 0 && lost?.to !== undefined) {
+    const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
+    terminal.result(`  the role ${quoteIfNeeded(lost.role)} ended ${formatEndDate(end)}`);
+  }
   if (key === 'unknown') terminal.result('  not in the plan');
   else terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
   if (failingSince !== undefined)
