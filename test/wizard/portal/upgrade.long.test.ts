@@ -110,7 +110,8 @@ for (const release of ['0.2.0', '0.3.0'] as const)
           'the release still reads the history',
         );
         await old('user list');
-        await old('access apply');
+        // It would revoke the group's role from the shared name.
+        if (!sharesNames) await old('access apply');
         await expectSame('after commands of the release');
 
         directory.delete('leo');
