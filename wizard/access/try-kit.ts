@@ -32,7 +32,11 @@ export async function testKit(client: EtcdClient, name: string, signal: AbortSig
     `signed in as ${quoteIfNeeded(name)}, with ${roles.length === 0 ? 'no roles' : `the roles ${roles.map(quoteIfNeeded).join(', ')}`}`,
   );
   const rights = await readRolePermissions(client, roles, signal);
-  return [connection, identity, await tryAllowed(client, rights, signal), await testDeniedRead(client, rights, signal)];
+  const allowed =
+    roles.length === 0
+      ? failed('allowed', 'you have no role, so your access has ended or was never granted: ask the administrator')
+      : await tryAllowed(client, rights, signal);
+  return [connection, identity, allowed, await testDeniedRead(client, rights, signal)];
 }
 
 /** Only signs in, so that the store logs no denied request. @returns why that failed */

@@ -5,6 +5,7 @@ import { CsvError, parse } from 'csv-parse/sync';
 import { decodeText, readBytes } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { confusableSkeleton } from '../plan/look-alikes.js';
 import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
 import { didYouMean } from '../text/nearest.js';
@@ -169,6 +170,7 @@ export interface ReadInviteesOptions {
   /** For empty cells. */
   readonly defaults: Omit<Invitee, 'name'>;
   readonly knownRoles: readonly string[];
+  readonly knownUsers: readonly string[];
   readonly now: Date;
   /** Receives what is ignored. */
   warn(text: string): void;
@@ -178,6 +180,12 @@ function unknownRoleMistake(roles: readonly string[], knownRoles: readonly strin
   const unknown = roles.find((role) => !knownRoles.includes(role));
   if (unknown === undefined) return undefined;
   return `the plan has no role ${quoteValue(unknown)}; ${didYouMean(unknown, knownRoles) ?? `${command('role list')} shows its roles`}`;
+}
+
+/** @param spellings other users' names, by their skeleton */
+function spellingMistake(name: string, spellings: ReadonlyMap<string, string>): string | undefined {
+  const other = spellings.get(confusableSkeleton(name)) ?? name;
+  return other === name ? undefined : `${name} differs from the user ${other} only in case or similar letters`;
 }
 
 function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {
@@ -192,7 +200,7 @@ function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: 
 /** @throws WizardError `files-refused` listing all problems · PkiError if it can't be read */
 export async function readInvitees(
   path: string,
-  { defaults, knownRoles, now, warn }: ReadInviteesOptions,
+  { defaults, knownRoles, knownUsers, now, warn }: ReadInviteesOptions,
 ): Promise<readonly Invitee[]> {
   const refused = (what: string, hint = formatHint): WizardError =>
     new WizardError('files-refused', `${path} ${what}`, { path, hint });
@@ -209,6 +217,7 @@ export async function readInvitees(
   if (rows.length === 0) throw refused('lists no users');
   if (rows.length > maxInvitees) throw refused(`lists more than ${maxInvitees} users`, 'split it');
   const [names, mistakes] = [new Set<string>(), [] as string[]];
+  const spellings = new Map(knownUsers.map((name) => [confusableSkeleton(name), name]));
   const invitees = rows.map(({ record, info }) => {
     const roles = (record[columns.roles] ?? '')
       .split(/[,;\n]/)
@@ -219,9 +228,13 @@ export async function readInvitees(
       roles: roles.length > 0 ? roles : defaults.roles,
       until: record[columns.until] || defaults.until,
     };
-    const mistake = mistakeOf(invitee, names, now) ?? unknownRoleMistake(roles, knownRoles);
+    const mistake =
+      mistakeOf(invitee, names, now) ??
+      spellingMistake(invitee.name, spellings) ??
+      unknownRoleMistake(roles, knownRoles);
     if (mistake !== undefined) mistakes.push(`  line ${info.lines}: ${mistake}`);
     names.add(invitee.name);
+    if (mistake === undefined) spellings.set(confusableSkeleton(invitee.name), invitee.name);
     return invitee;
   });
   if (mistakes.length > 0)
@@ -235,6 +248,9 @@ export async function readInvitees(
       `has future dates in ${describeColumn(table.heading, dates)}, but the access would be permanent, so no one was invited`,
       'if the access ends on these dates, put them in a column with the heading "until"; otherwise delete them',
     );
-  if (ignored.length > 0) warn(`ignored in ${path}: ${ignored.join(', ')}; ${formatHint}`);
+  if (ignored.length > 0)
+    warn(
+      `ignored in ${path}: ${ignored.join(', ')}; the user names are from ${describeColumn(table.heading, columns.name)}`,
+    );
   return invitees;
 }

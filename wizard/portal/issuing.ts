@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterError } from '#cluster';
-import { accessLog } from '../access/history/log.js';
+import { accessLog, unloggedUser } from '../access/history/log.js';
 import { deviceIdOf } from '../access/records/devices.js';
 import type { IssuedCertificate } from '../access/records/invitations.js';
 import { enrolmentTime } from '../access/records/revocations.js';
@@ -52,7 +52,12 @@ export interface UserPermissions {
   readonly rights: EffectivePermissions;
   /** A line for each role with an end date. */
   readonly ends: readonly string[];
+  /** When the user lost their last role, if they have none left. */
+  readonly endedAt: string | undefined;
 }
+
+export const describeLostAccess = ({ endedAt }: UserPermissions): string =>
+  `you have no role any more${endedAt === undefined ? '' : ` (your access lasted until ${formatEndDate(endedAt)})`}`;
 
 /** What the store allows a user now. @throws what `refusal` returns, for a user who was removed */
 export async function readUserPermissions(
@@ -63,9 +68,12 @@ export async function readUserPermissions(
   const { client } = (await context.connection()).store;
   try {
     const roles = await client.auth.userGet(name, storeCallOptions);
-    const grants = accessLog(context.history.events).users.get(name)?.open ?? [];
+    const { open: grants, lastLost } = accessLog(context.history.events).users.get(name) ?? unloggedUser;
+    // An expiry may be recorded late, and a role may be revoked before its end date.
+    const [lostAt] = [lastLost?.until, lastLost?.to].sort();
     return {
       roles,
+      endedAt: roles.length === 0 && grants.length === 0 ? lostAt : undefined,
       ends: grants.flatMap(({ role, until }) =>
         until !== undefined && roles.includes(role) ? `the role ${role} lasts until ${formatEndDate(until)}` : [],
       ),

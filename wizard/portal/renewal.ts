@@ -10,7 +10,7 @@ import type { PortalContext } from './context.js';
 import { signedOutError } from './enrolment/sign-in/account.js';
 import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
 import type { PortalFiles } from './files.js';
-import { issueUserCertificate, readUserPermissions } from './issuing.js';
+import { describeLostAccess, issueUserCertificate, readUserPermissions } from './issuing.js';
 import { describeAccess } from './kit.js';
 import { certificateRejectedError } from './refused.js';
 import { describeLastRequest } from './request-state.js';
@@ -117,10 +117,14 @@ export class RenewalService {
     );
     const request = await describeLastRequest(context, name);
     if (permissions.roles.length === 0)
-      throw new WizardError('answer-refused', 'you have no role any more, so your certificate is not renewed', {
-        reason: `${name} has no role`,
-        hint: `ask the administrator for a role${request === undefined ? '' : `; ${request}`}`,
-      });
+      throw new WizardError(
+        'answer-refused',
+        `${describeLostAccess(permissions)}, so your certificate is not renewed`,
+        {
+          reason: `${name} has no role`,
+          hint: `ask the administrator for a role${request === undefined ? '' : `; ${request}`}`,
+        },
+      );
     const recent = await this.#recentOf(last);
     const issued = recent ?? (await issueUserCertificate(context, last, key));
     const { issuer: chainedTo } = files.authority.certificate;

@@ -12,6 +12,7 @@ function read(t: ExecutionContext, content: string | Buffer, warnings: string[] 
   return readInvitees(path, {
     defaults: { roles: ['default'] },
     knownRoles: ['a', 'b', 'writer'],
+    knownUsers: ['Zoe'],
     now: new Date('2030-01-01'),
     warn: (text) => warnings.push(text),
   });
@@ -53,7 +54,7 @@ test('what is ignored is named', async (t) => {
   await read(t, plain, warnings);
   t.deepEqual(warnings, []);
   await read(t, 'Staff list\nName,Role,Joined on,Empty\nann,a,2029-01-31,,x\n', warnings);
-  t.regex(warnings.join(), /: line 1, column "Joined on", column 5;/);
+  t.regex(warnings.join(), /: line 1, column "Joined on", column 5; the user names are from column "Name"/);
 });
 
 test('addresses are used instead of full names, but not instead of user names with a typo', async (t) => {
@@ -103,6 +104,9 @@ test('all mistakes in a file are reported with their lines', async (t) => {
   await t.throwsAsync(read(t, 'name,until\n=cmd()\nann\nann\nbob,1/2/2030\ncy,2029-01-01\n'), { message });
   await t.throwsAsync(read(t, 'name,role\nann,a\nbob,Writer\n'), {
     message: /line 3: the plan has no role "Writer".*writer/,
+  });
+  await t.throwsAsync(read(t, 'name\nzoe\nann\nAnn\n'), {
+    message: /line 2: zoe .* Zoe only in case.*\n.*line 4: Ann /,
   });
   await t.throwsAsync(read(t, 'name,role\n'), { message: /lists no users/ });
   await t.throwsAsync(read(t, 'name\n"ann\n'), { message: /not valid CSV/ });

@@ -74,7 +74,10 @@ judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role w
   const request = ({ folder }: Kit, role: string, ...more: string[]) =>
     runHere(['user', 'request', folder, '--role', role, '--reason', 'on call', ...more]);
   const restore = await snapshotOf(t, cluster);
-  t.regex((await request(ann, 'other')).stderr, /this role can't be requested: choose one of writer, root/);
+  t.regex(
+    (await request(ann, 'other')).stderr,
+    /this role can't be requested: choose one of writer, root, or ask the administrator/,
+  );
   t.regex(
     (await request({ name: 'app', folder: cluster.at('users/app') }, 'root')).stderr,
     /not a client kit from a portal/,

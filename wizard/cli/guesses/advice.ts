@@ -235,6 +235,13 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['cert issue --cn, cert issue --name, cert issue --user, cert issue --client, cert issue --server', issueCertificate],
   ['issue, cert add, cert generate, ca certificate', issueCertificate],
   ['sign, approve, cert sign, cert approve, ca sign, user sign', signRequest],
+  [
+    'access request, role request',
+    () => [
+      step('to request a role', 'user request KIT-FOLDER --role ROLE --reason TEXT'),
+      step('to list the waiting requests', 'access requests'),
+    ],
+  ],
   ['csr, cert request, cert csr', run('to create a key and a certificate signing request', 'user request NAME')],
   ['rotate, cert rotate', rotateCertificates],
   ['renew, ca renew, cert renew --force', renewCertificates],

@@ -5,7 +5,7 @@ import type { Invitation, IssuedCertificate } from '../../access/records/invitat
 import { storeCallOptions } from '../../access/records/sealed.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { issueUserCertificate, readUserPermissions } from '../issuing.js';
+import { describeLostAccess, issueUserCertificate, readUserPermissions, type UserPermissions } from '../issuing.js';
 import { describeAccess, renderKitFiles } from '../kit.js';
 import { EnrolmentError, invitationEndedError } from '../refused.js';
 import { describeLastRequest } from '../request-state.js';
@@ -78,6 +78,13 @@ const alreadyUsed = ({ method }: Invitation): EnrolmentError =>
       )
     : invitationEndedError('another key was used before', 'this invitation was used already');
 
+/** An invitation can outlast the access of its user. @throws WizardError `not-invited` */
+async function requireAccess(context: PortalContext, name: string): Promise<UserPermissions> {
+  const permissions = await readUserPermissions(context, name, userRemovedError);
+  if (permissions.endedAt === undefined) return permissions;
+  throw new EnrolmentError(`${name} has no role`, describeLostAccess(permissions), 'ask the administrator for a role');
+}
+
 /** Issues the first certificate of a device, for an admission of any method. */
 export class Enrolment {
   readonly #context: PortalContext;
@@ -99,7 +106,7 @@ export class Enrolment {
       await records.change(id, async (known) => ({
         next: { ...requireInvitation(known), ticket: hashTicket(ticket), tries: 0 },
       }));
-      return readUserPermissions(context, name, userRemovedError);
+      return requireAccess(context, name);
     });
     const { cluster, days } = context.files.settings;
     const { enabled } = await store.client.auth.status(storeCallOptions);
@@ -166,7 +173,7 @@ export class Enrolment {
       await context.history.record([event], new Date(Math.max(context.now().getTime(), Date.parse(admission.at))));
     }
     const { files } = context;
-    const access = await readUserPermissions(context, name, userRemovedError);
+    const access = await requireAccess(context, name);
     const { texts, example } = renderKitFiles(files, { name, ...access, renews: minutes === undefined });
     return {
       name,
@@ -209,7 +216,7 @@ export class Enrolment {
         if (known.state !== 'waiting' || !isSameKey) event = 'waiting for approval';
         return { next: { ...next, state: 'waiting' } };
       }
-      await readUserPermissions(context, name, userRemovedError);
+      await requireAccess(context, name);
       event = 'issued';
       const issued = await this.#issue(id, next, key);
       return {

@@ -33,7 +33,7 @@ export const requestsDisabledError = (): EnrolmentError =>
   new EnrolmentError(
     'requests are disabled',
     'this portal does not accept access requests',
-    'ask the administrator for an invitation',
+    'ask the administrator, who can invite you or grant you a role',
   );
 
 /** Rejects a name that is not available to a new user. @throws WizardError `not-invited` */
@@ -55,7 +55,7 @@ function checkOffered({ files: { settings } }: PortalContext, name: string, role
     throw new EnrolmentError(
       `${quoteValue(name)} requested the role ${quoteValue(role)}, which is not offered`,
       "this role can't be requested",
-      `choose one of ${requests.roles.join(', ')}`,
+      `choose one of ${requests.roles.join(', ')}, or ask the administrator to grant or extend it`,
     );
 }
 

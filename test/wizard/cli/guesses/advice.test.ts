@@ -131,6 +131,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['none', 'invite ann --expires 1h', /^--for 2h limits the link/],
   ['none', 'deploy --remote', /^the options of deploy are --yes, /],
   ['none', 'user remote ann', /^the commands of user are add, /],
+  ['none', 'access request', /user request KIT-FOLDER --role/],
   ['none', 'uninvite ann', /^the commands are /],
   ['none', 'constructor', /^the commands are /],
 ];

@@ -10,6 +10,7 @@ import { authDisabledWarning, createPlanEditOptions } from '../../../operations/
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
 import { observeUserAccess } from '../../../operations/users/report.js';
 import type { Plan } from '../../../plan/plan.js';
+import { formatEndDate } from '../../../plan/until.js';
 import {
   addPortal,
   type CreatedInvitation,
@@ -111,14 +112,18 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   } else {
     terminal.bytes(
       toCsv(
-        results.map((each) => ({ ...each, roles: each.roles.join(', ') })),
-        ['name', 'roles', 'link', 'code', 'ends', 'until'],
+        results.map((each) => ({
+          ...each,
+          roles: each.roles.join(', '),
+          lastDay: each.until && formatEndDate(each.until),
+        })),
+        ['name', 'roles', 'link', 'code', 'ends', 'until', 'lastDay'],
       ),
     );
     terminal.say(
       `invited ${pluralize(results.length, 'user')}; send each the link, and share the code over a separate channel`,
     );
-    terminal.say('in the list, "ends" is when the link expires, and "until" when the access does');
+    terminal.say('in the list, "ends" is when the link expires, and "lastDay" the last day of access');
     printInvitedAccess(context, access);
   }
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);

@@ -61,7 +61,14 @@ export async function chooseInvitees(
   const plan = await previewPlanEdit(context.dir, (text) => text);
   if (from !== undefined) {
     const knownRoles = [rootUserAndRole, ...plan.access.roles.map((role) => role.name)];
-    return readInvitees(resolve(from), { defaults, knownRoles, now, warn: (text) => context.terminal.warn(text) });
+    const knownUsers = usersOf(plan).map((user) => user.name);
+    return readInvitees(resolve(from), {
+      defaults,
+      knownRoles,
+      knownUsers,
+      now,
+      warn: (text) => context.terminal.warn(text),
+    });
   }
   const invitee = { name, ...defaults };
   if (permissions.length > 0) return [await withNewRole(context, plan, invitee, permissions)];
