@@ -40,6 +40,17 @@ export async function writeUpkeepReport(
   await client.put(`${clusterUpkeepPrefix(cluster)}${report.member}`, JSON.stringify(report), { signal });
 }
 
+/** @throws ClusterError */
+export async function deleteUpkeepReport(
+  client: EtcdClient,
+  cluster: string,
+  member: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const key = Buffer.from(`${clusterUpkeepPrefix(cluster)}${member}`);
+  await client.delete(key, { signal, timeoutMs: responseTimeoutMs });
+}
+
 /** In ms since 1970; undefined if no host has saved a backup. */
 export function lastBackupTime(reports: readonly UpkeepReport[]): number | undefined {
   const times = reports.flatMap(({ backupAt }) => (backupAt === undefined ? [] : [Date.parse(backupAt)]));

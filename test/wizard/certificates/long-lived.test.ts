@@ -46,6 +46,7 @@ test.serial('longLived extends the certificates of machines at once, and those o
   t.is((await findings(cluster, 'renewal-avoidable')).length, 1);
 
   cluster.writePlan(longLived);
+  t.regex((await cluster.run(['plan', '--live', '--json'])).stdout, /client kit of app/);
   for (const line of ['apply', 'cert issue proxy-client gateway', 'cert issue metrics-client', 'cert issue client ci'])
     t.notRegex(await done(t, cluster, line), /CA expires/);
   const expected = [
@@ -57,6 +58,7 @@ test.serial('longLived extends the certificates of machines at once, and those o
   ];
   t.deepEqual(endingWithCa(), expected);
   await done(t, cluster, 'plan');
+  t.regex(await done(t, cluster, 'user list'), /^root .* 35\d days left/m);
   await done(t, cluster, 'cert renew --all');
   t.deepEqual(endingWithCa(), expected);
   t.deepEqual(await findings(cluster, 'renewal-avoidable'), []);

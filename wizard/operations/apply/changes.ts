@@ -1,13 +1,13 @@
 // What differs between the plan and the running cluster. `plan`, `apply`, `status` and the library all show this list.
 
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { ApplyStep } from '../../apply/apply.js';
 import { computePendingSteps, stepSummary } from '../../apply/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
-import { memberFiles } from '../../workspace/layout.js';
+import { kitsFolder, memberFiles } from '../../workspace/layout.js';
 import type { Reporter } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -35,16 +35,23 @@ export interface PlannedApply extends ChangeList {
   readonly steps: readonly ApplyStep[];
 }
 
-/** Members' certificates are named, because the members serve them without a restart. */
+/** Members' certificates are named, because the members serve them without a restart, and kits, because they have copies. */
 function describeFiles({ dir }: Workspace, steps: readonly ApplyStep[]): Change[] {
   if (steps.length === 0) return [];
   const reissued = steps.filter(
     ({ action, artifact }) => action === 'replace' && basename(artifact.path) === memberFiles.serverCertificate,
   );
+  const renewedKits = steps.filter(
+    ({ action, artifact }) => action === 'renew' && artifact.path.startsWith(kitsFolder),
+  );
+  const users = renewedKits.map(({ artifact }) => basename(dirname(artifact.path)));
   return [
     automaticChange('files', 'change', `files in ${basename(dir)}`, stepSummary(steps)),
     ...reissued.map(({ artifact, because }) =>
       automaticChange('files', 'change', artifactTitle(artifact), `is reissued: ${because}`),
+    ),
+    ...users.map((user) =>
+      automaticChange('files', 'change', `client kit of ${user}`, 'is renewed; replace its copies'),
     ),
   ];
 }

@@ -1,11 +1,14 @@
-import type { MemberInfo } from '#cluster';
+import type { EtcdClient, MemberInfo } from '#cluster';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { successfulResults } from '../../execution/concurrent.js';
 import { withoutMember } from '../../plan/edit-text.js';
 import { requireRemovablePod } from '../../plan/kubernetes-checks.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import { backupSettings, hasHostUpkeep } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
 import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../store/membership.js';
+import { deleteUpkeepReport } from '../../store/upkeep-reports.js';
 import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -100,6 +103,7 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
           startCommand: runtime.texts.start,
         });
         progress(`removing ${name} from the cluster`);
+        await forgetHostBackups(workspace, client, name);
         // Set before the request, because its response may be lost.
         wasLive = true;
         await client.memberRemove(live.id, { signal });
@@ -108,6 +112,12 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
     );
     return wasLive;
   });
+}
+
+/** Backups that leave with their host must not count as the last good one. A store that rejects this can still remove the member. */
+async function forgetHostBackups({ plan, signal }: Workspace, client: EtcdClient, name: string): Promise<void> {
+  if (!hasHostUpkeep(plan) || backupSettings(plan).command !== undefined) return;
+  await successfulResults([deleteUpkeepReport(client, plan.cluster.name, name, signal)], signal);
 }
 
 /** etcdctl takes an ID. Here it would pass for the name of a member that is already removed. */

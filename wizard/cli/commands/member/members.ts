@@ -10,9 +10,10 @@ import { mayRollBack } from '../../../operations/recovery/recover.js';
 import { findTimerObstacles } from '../../../operations/upkeep/renewal.js';
 import { reconcileUsersAndReport } from '../../../operations/users/reconcile-report.js';
 import { applicationOf } from '../../../plan/applications.js';
-import { kitUsersOf, type Plan } from '../../../plan/plan.js';
+import { hasHostUpkeep, kitUsersOf, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
 import { isLogin } from '../../../plan/server-list.js';
+import { hostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { hasRestoredAccess } from '../../../workspace/restore-record.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
@@ -121,7 +122,12 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   else for (const line of describeMemberRemoval(name, removal)) terminal.say(line);
   await printNewEndpoints(context, plan);
-  await deployMembershipChange(openWorkspace(context, removal.plan), options);
+  if (hasHostUpkeep(plan) && wasLive)
+    terminal.say(
+      `the backups in ${hostUpkeepSettings(plan).backups.folder} stay on its host, and are no longer listed`,
+    );
+  // The confirmation covers the revocation, which has no effect until the other hosts have it.
+  await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
 }
 
 /** Refuses invalid names, because the name is part of the paths that are moved. @throws WizardError `usage` */

@@ -29,7 +29,7 @@ export async function snapshotListCommand(context: Context, { json }: Options<'s
   ]);
   if (json === true) terminal.json({ backups: entries, unreachable });
   else if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);
-  else terminal.say(`found no backup in ${backupFolder(plan, dir)}; ${command('upkeep')} saves one there`);
+  else terminal.say(`found no backup; ${command('upkeep')} saves one in ${backupFolder(plan, dir)}`);
   for (const { error } of backups) if (error !== undefined) terminal.warn(error);
   for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
   return unreachable.length > 0 ? exitCodes.failed : exitCodes.done;

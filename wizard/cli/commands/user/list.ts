@@ -3,6 +3,7 @@ import { type RoleReport, roleRemarks, type UserReport } from '../../../access/d
 import { isAwaitingApproval, isPending } from '../../../access/records/decisions.js';
 import type { InvitationWithId, IssuedCertificate } from '../../../access/records/invitations.js';
 import { readPortalUsers } from '../../../access/records/synchronize.js';
+import { hostAdminUri } from '../../../artifacts/members.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { namesWithPassword } from '../../../operations/credentials/list.js';
@@ -134,12 +135,14 @@ function certifications(ledger: Ledger, now: Date) {
 
 /** The user's current certificate. */
 function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date): LedgerEntry | undefined {
-  const isUnrevoked = ({ revocation }: LedgerEntry): boolean => revocation === undefined;
+  // The hosts also have certificates for root.
+  const isUsable = ({ revocation, names }: LedgerEntry): boolean =>
+    revocation === undefined && !names.some((each) => each.startsWith(hostAdminUri('')));
   const entries = ledger.select({ now, subject: name, profiles: ['client'], order: 'issue', reverse: true });
   // Imported serial numbers are not in the order of time. The portal's are, and it issues hundreds for each user.
   if (key === 'here' || key === 'elsewhere')
-    return [...entries].filter(isUnrevoked).sort((a, b) => b.at.localeCompare(a.at))[0];
-  for (const entry of entries) if (isUnrevoked(entry)) return entry;
+    return [...entries].filter(isUsable).sort((a, b) => b.at.localeCompare(a.at))[0];
+  for (const entry of entries) if (isUsable(entry)) return entry;
   return undefined;
 }
 

@@ -1,0 +1,40 @@
+import { cp, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { codeBlocks } from '../markdown.js';
+import { choose } from '../wizard/cli/commands/tmux.js';
+import { bootServers, onServersWith, type Server } from './servers.js';
+import { giveKey, installQuorate, openShell, slowMs } from './workstation.js';
+
+onServersWith('tmux').test('after the installation of the guide, one confirmation retires a host', async (t) => {
+  t.timeout(900_000);
+  const booted = await bootServers(t, 4);
+  const [h1, h2, h3, laptop] = booted.servers;
+  const hosts = [h1, h2, h3];
+  await Promise.all([installQuorate(booted, laptop), giveKey(laptop, hosts, '')]);
+  await laptop.run("echo 'StrictHostKeyChecking accept-new' >/home/admin/.ssh/config");
+  const shell = openShell(t, booted, laptop);
+  const [commands = ''] = codeBlocks(await readFile('docs/servers.md', 'utf8'), 'sh');
+  await shell.start(commands.trim().replaceAll('10.0.0.', '10.78.0.1').replace('\n', ' && '));
+  await choose(shell, 'Engine', 'included', slowMs);
+  await choose(shell, 'What will use it', 'my own applications', slowMs);
+  await shell.reply(/Cluster name \(main\)/, '');
+  await choose(shell, 'Install it now', 'Install');
+  await shell.ends();
+
+  const backUp = (host: Server): Promise<string> =>
+    host.run('systemctl start quorate-upkeep && find /var -path "*/backups/*.db"');
+  const at = (await Promise.all(hosts.map(backUp))).findIndex(Boolean);
+  const [retired] = hosts.splice(at, 1);
+  await cp(join(retired?.disk ?? '', 'etc/quorate'), join(laptop.disk, 'root/old'), { recursive: true });
+  const writeAsHost = ({ address }: Server): Promise<string> =>
+    laptop.run(
+      `cd old && etcdctl --endpoints https://${address}:2379 --cacert ca.crt --cert admin.crt --key admin.key put a 1`,
+    );
+  for (const host of hosts) await writeAsHost(host);
+
+  await shell.start(`quorate member remove m${at + 1}`);
+  await shell.reply(/\(y\/N\)/, 'y');
+  t.regex(await shell.ends(), /backups in \/var\/backups\/quorate stay on its host/);
+  for (const host of hosts) await t.throwsAsync(writeAsHost(host));
+  t.regex((await Promise.all(hosts.map(backUp))).join(''), /\.db/);
+});
