@@ -84,7 +84,7 @@ async function capturePortal(browser: Browser): Promise<void> {
   try {
     for await (const text of portal.stderr.iterator({ destroyOnReturn: false }))
       if (String(text).includes(url.slice(0, -1))) break;
-    const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1000, height: 520 } });
+    const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1000, height: 600 } });
     const [user, admin] = [await context.newPage(), await context.newPage()];
     await user.goto(url);
     await user.getByRole('link', { name: 'Request access' }).click();

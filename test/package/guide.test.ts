@@ -58,7 +58,7 @@ withTools.serial(
   async (t) => {
     const lines = codeBlocks(readFileSync('README.md', 'utf8'), 'console').join('').split('\n');
     const examples = lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
-    const pages = ['docs/changes.md', 'docs/backup.md', 'docs/troubleshooting.md'];
+    const pages = ['docs/changes.md', 'docs/backup.md', 'docs/troubleshooting.md', 'docs/people.md'];
     const screen = await run(t, [...examples, ...pages.map(commandsOf)].join('\n'));
     for (const shown of lines.filter((line) => !/^[$…]/.test(line)))
       t.true(screen.includes(shown.replace('✔ ', '')), `${shown} is not in:\n${screen}`);

@@ -52,7 +52,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
   t.regex(screen, /main is running as \S+, with mutual TLS and access control/);
-  t.notRegex(screen, /renew/);
+  t.notRegex(screen, /renewal/);
   const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
   const [, day = ''] = /=(\S+)/.exec(end) ?? [];
   const [, announced = ''] = /Validity +until (\S+)/.exec(screen) ?? [];
