@@ -34,7 +34,7 @@ export async function testKit(client: EtcdClient, name: string, signal: AbortSig
   const rights = await readRolePermissions(client, roles, signal);
   const allowed =
     roles.length === 0
-      ? failed('allowed', 'you have no role, so your access has ended or was never granted: ask the administrator')
+      ? leftOut('allowed', 'you have no role, so your access has ended or was never granted: ask the administrator')
       : await tryAllowed(client, rights, signal);
   return [connection, identity, allowed, await testDeniedRead(client, rights, signal)];
 }

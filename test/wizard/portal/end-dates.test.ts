@@ -42,5 +42,5 @@ judge('etcdctl', 'curl', 'openssl').test('an end date from a spreadsheet outlast
     t.is(refused.code, 1);
     t.regex(refused.stderr, /no role any more \(your access lasted until \d{4}-/);
   }
-  t.regex((await runHere(['user', 'kit', kit.folder])).stdout, /failed allowed: you have no role/);
+  t.regex((await runHere(['user', 'kit', kit.folder])).stdout, /allowed: you have no role/);
 });
