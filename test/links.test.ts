@@ -49,8 +49,8 @@ test('links between the pages lead to files and headings that exist', (t) => {
   t.deepEqual(broken, []);
 });
 
-test('the functions that docs/architecture.md follows are where it says', (t) => {
-  const text = readFileSync(join(top, 'docs/architecture.md'), 'utf8').replace(/\s+/g, ' ');
+test('the functions that docs/internals/architecture.md follows are where it says', (t) => {
+  const text = readFileSync(join(top, 'docs/internals/architecture.md'), 'utf8').replace(/\s+/g, ' ');
   const named = [...text.matchAll(/`(#?\w+)` \(`([\w/.-]+\.ts)`\)/g)].map(([, name = '', file = '']) => ({
     name,
     file,

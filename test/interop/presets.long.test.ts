@@ -1,4 +1,4 @@
-// Each preset of `quorate role add`, with the real application and the configuration of docs/applications.md.
+// Each preset of `quorate role add`, with the real application and the configuration of docs/how-to/applications.md.
 
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

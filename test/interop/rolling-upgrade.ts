@@ -46,7 +46,7 @@ export const rollingUpgrade = test.macro<[commit: Release, release: string]>({
     t.is(code, 0, stderr);
     await cluster.as('later', (client) => client.put('/app/later', 'allowed'));
 
-    // And back, as docs/upgrading.md promises.
+    // And back, as docs/how-to/upgrading.md promises.
     t.is((await cluster.quorate('down')).code, 0);
     const back = await quorate(['up', '--detach', '--dir', cluster.dir], '', {}, before);
     t.is(back.code, 0, back.stderr);

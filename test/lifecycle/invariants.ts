@@ -1,4 +1,4 @@
-// The invariants of docs/guarantees.md, checked with etcdctl. Hints are checked by operator.ts, which follows them.
+// The invariants of docs/reference/guarantees.md, checked with etcdctl. Hints are checked by operator.ts, which follows them.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

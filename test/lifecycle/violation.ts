@@ -1,4 +1,4 @@
-/** Described in docs/guarantees.md. */
+/** Described in docs/reference/guarantees.md. */
 export type Invariant =
   | 'data'
   | 'restart'

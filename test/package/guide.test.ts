@@ -58,7 +58,12 @@ withTools.serial(
   async (t) => {
     const lines = codeBlocks(readFileSync('README.md', 'utf8'), 'console').join('').split('\n');
     const examples = lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
-    const pages = ['docs/changes.md', 'docs/backup.md', 'docs/troubleshooting.md', 'docs/people.md'];
+    const pages = [
+      'docs/guide/changes.md',
+      'docs/guide/backup.md',
+      'docs/guide/troubleshooting.md',
+      'docs/guide/people.md',
+    ];
     const screen = await run(t, [...examples, ...pages.map(commandsOf)].join('\n'));
     for (const shown of lines.filter((line) => !/^[$…]/.test(line)))
       t.true(screen.includes(shown.replace('✔ ', '')), `${shown} is not in:\n${screen}`);
@@ -66,7 +71,10 @@ withTools.serial(
 );
 
 withTools.serial('the commands of the tutorial, and those that generate files, succeed', async (t) => {
-  const screen = await run(t, `${commandsOf('docs/getting-started.md')}rm -r quorate\n${commandsOf('docs/files.md')}`);
+  const screen = await run(
+    t,
+    `${commandsOf('docs/guide/getting-started.md')}rm -r quorate\n${commandsOf('docs/guide/files.md')}`,
+  );
   t.regex(screen, /^OK\r$/m);
   t.regex(screen, /stopped m1, m2, m3.*systemctl enable/s);
 });

@@ -82,8 +82,8 @@ try {
 }
 `;
 
-/** The examples of docs/library.md, which form one program. */
-const examples = [...readFileSync(join(top, 'docs/library.md'), 'utf8').matchAll(/^```ts\n(.*?)^```$/gms)]
+/** The examples of docs/reference/library.md, which form one program. */
+const examples = [...readFileSync(join(top, 'docs/reference/library.md'), 'utf8').matchAll(/^```ts\n(.*?)^```$/gms)]
   .map(([, code]) => code)
   .join('\n');
 
@@ -103,7 +103,7 @@ async function checkExamples(t: ExecutionContext, folder: string): Promise<void>
 }
 
 // The next test compiles with --noUnusedLocals, so an import alone is not enough.
-test('every export of the library has an example in docs/library.md', (t) => {
+test('every export of the library has an example in docs/reference/library.md', (t) => {
   const index = readFileSync(join(top, 'wizard/index.ts'), 'utf8');
   t.notRegex(index, /^export (?!(type )?\{)/m, 'this test only understands lists of exports');
   t.deepEqual(
@@ -143,7 +143,7 @@ test('the packed package is small, passes publint, and works as a typed library 
   for (const file of [
     'README.md',
     'LICENSE',
-    'docs/commands.md',
+    'docs/reference/commands.md',
     'dist/man/quorate.1',
     'dist/bundle/THIRD_PARTY_NOTICES.txt',
     'dist/bundle/sbom.cdx.json',

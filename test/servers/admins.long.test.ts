@@ -1,4 +1,4 @@
-// Several administrators share a cluster, as docs/administrators.md describes.
+// Several administrators share a cluster, as docs/how-to/administrators.md describes.
 
 import { execFile } from 'node:child_process';
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// The playbook of docs/automation.md.
+// The playbook of docs/how-to/automation.md.
 
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ for (const engine of engineNames)
       t.timeout(600_000);
       const booted = await bootServers(t, 3);
       const { dir, done } = await adminOf(t, booted, engine);
-      const manual = await readFile(new URL('../../../docs/automation.md', import.meta.url), 'utf8');
+      const manual = await readFile(new URL('../../../docs/how-to/automation.md', import.meta.url), 'utf8');
       await writeFile(join(dir, 'store.yaml'), /```yaml\n([^`]*)```/.exec(manual)?.[1] ?? '');
       const hosts = booted.servers.map(({ address }, at) => `m${at + 1} ansible_host=${address} ansible_user=admin`);
       await writeFile(join(dir, 'hosts'), `[store]\n${hosts.join('\n')}\n`);

@@ -1,4 +1,4 @@
-// Hosts and DIR are lost. The commands are those of docs/runbook.md.
+// Hosts and DIR are lost. The commands are those of docs/how-to/runbook.md.
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -13,7 +13,7 @@ onServersWith('tmux').test('after the installation of the guide, one confirmatio
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, hosts, '')]);
   await laptop.run("echo 'StrictHostKeyChecking accept-new' >/home/admin/.ssh/config");
   const shell = openShell(t, booted, laptop);
-  const [commands = ''] = codeBlocks(await readFile('docs/servers.md', 'utf8'), 'sh');
+  const [commands = ''] = codeBlocks(await readFile('docs/guide/servers.md', 'utf8'), 'sh');
   await shell.start(commands.trim().replaceAll('10.0.0.', '10.78.0.1').replace('\n', ' && '));
   await choose(shell, 'Engine', 'included', slowMs);
   await choose(shell, 'What will use it', 'my own applications', slowMs);

@@ -29,7 +29,7 @@ access:
 
 /** The script in the manual, with the image that the node has. */
 async function restoreScript(dir: string): Promise<string> {
-  const manual = await readFile(new URL('../../../docs/statefulset.md', import.meta.url), 'utf8');
+  const manual = await readFile(new URL('../../../docs/how-to/statefulset.md', import.meta.url), 'utf8');
   const [, script = ''] = /```sh\n(kubectl -n store scale [^`]*)```/.exec(manual) ?? [];
   return script
     .replaceAll('quorate/', `${dir}/`)

@@ -149,7 +149,7 @@ export class Simulation {
     if (this.#faults.length === 0 && !this.#isAtRest()) this.#fault(`no rest after ${calmMs} ms of peace`);
   }
 
-  /** The one excuse for making no progress (docs/guarantees.md): a voter can't join, and those with data are no majority without it. */
+  /** The one excuse for making no progress (docs/reference/guarantees.md): a voter can't join, and those with data are no majority without it. */
   get #isStandstill(): boolean {
     const voters = this.#membersNow().filter(({ isLearner }) => !isLearner);
     const hosts = this.#memberHosts.filter(({ options }) => voters.some(({ id }) => id === options.self.id));

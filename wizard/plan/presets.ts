@@ -5,7 +5,7 @@ interface Preset {
   readonly permissions: readonly PlanPermission[];
 }
 
-/** Roles for applications with their default keys. docs/applications.md has their configuration. */
+/** Roles for applications with their default keys. docs/how-to/applications.md has their configuration. */
 export const rolePresets: Readonly<Record<string, Preset>> = {
   'read-only': { summary: 'reads every key', permissions: [{ access: 'read', prefix: '' }] },
   patroni: {

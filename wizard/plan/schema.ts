@@ -183,7 +183,7 @@ export const profileSchema = givenProfile.transform((given, context): PlanProfil
     context.addIssue({
       code: 'custom',
       message,
-      params: { hint: `${manualPath('plan-file')} shows a profile` },
+      params: { hint: `${manualPath('reference/plan-file')} shows a profile` },
       input: given,
     });
   }

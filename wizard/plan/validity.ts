@@ -1,4 +1,4 @@
-// How long the certificates of a plan are valid. docs/security.md explains the trade-off.
+// How long the certificates of a plan are valid. docs/reference/security.md explains the trade-off.
 
 import { type LeafRequest, leafDaysMax, type ProfileChoice } from '#pki';
 import { apiServerUser } from './applications.js';

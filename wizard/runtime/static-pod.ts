@@ -75,7 +75,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
         : [
             {
               what: 'no kubelet runs there',
-              hint: `${manualPath('kubernetes')} shows how to run a standalone kubelet, without an API server`,
+              hint: `${manualPath('how-to/kubernetes')} shows how to run a standalone kubelet, without an API server`,
             },
           ],
     startLines: [],

@@ -44,7 +44,7 @@ async function readJson(path: string): Promise<unknown> {
   try {
     return text === undefined ? undefined : JSON.parse(text);
   } catch (cause) {
-    const hint = `restore it from a backup of this folder, or delete it; ${manualPath('plan-file')} explains what is lost`;
+    const hint = `restore it from a backup of this folder, or delete it; ${manualPath('reference/plan-file')} explains what is lost`;
     throw new WizardError('files-refused', `${path} is damaged`, { path, cause, hint });
   }
 }

@@ -33,7 +33,7 @@ async function readSaved(dir: string): Promise<Sections> {
     throw damaged(
       dir,
       'is damaged',
-      `restore it from a backup of this folder; ${manualPath('plan-file')} explains what is lost if you delete it`,
+      `restore it from a backup of this folder; ${manualPath('reference/plan-file')} explains what is lost if you delete it`,
     );
   if (document.version > formatVersion)
     throw damaged(dir, `has format ${document.version}, and this release reads ${formatVersion}`, 'update quorate');
@@ -93,7 +93,7 @@ export class StateSection<Value> {
     if (value === undefined) return undefined;
     const { success, data } = this.#schema.safeParse(value);
     if (success) return data;
-    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; ${manualPath('plan-file')} explains what is lost`;
+    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; ${manualPath('reference/plan-file')} explains what is lost`;
     throw damaged(dir, `is damaged in "${this.#name}"`, hint);
   }
 }

@@ -6,7 +6,7 @@ import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { always, type Operation, unchanged, when } from './operation.js';
 
-/** Follows docs/upgrading.md. */
+/** Follows docs/how-to/upgrading.md. */
 async function upgrade(world: World): Promise<void> {
   const { operator, site, model } = world;
   if (model.version === 'released') await world.installCurrentBuild();

@@ -10,7 +10,7 @@ const run = promisify(execFile);
 
 /** The example in the documentation. */
 const example = /### Users for backups and monitoring\n\n```yaml\n(.*?)```/s.exec(
-  readFileSync(new URL('../../../../docs/plan-file.md', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../../docs/reference/plan-file.md', import.meta.url), 'utf8'),
 )?.[1];
 
 const mayDo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {

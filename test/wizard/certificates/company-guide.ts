@@ -9,7 +9,7 @@ import { main, quorate, runHere } from '../cli/commands/quorate.js';
 import { type ClusterOptions, eventually, plannedCluster, type TestCluster } from '../run/cluster.js';
 import { canWrite, copyOut, exits, type KitCopy, kitIn } from './kit-copies.js';
 
-const guide = readFileSync(new URL('../../../../docs/company-ca.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../../../docs/how-to/company-ca.md', import.meta.url), 'utf8');
 const blocks = [...guide.matchAll(/```sh\n(.*?)\n```/gs)].map(([, text = '']) =>
   text.split('\n').filter((line) => !line.startsWith('#')),
 );
@@ -69,7 +69,7 @@ function addIssuingCas(pki: CompanyPki, count: number): void {
   }
 }
 
-/** Executes the commands of docs/company-ca.md, with an invited user and a client that keeps writing. */
+/** Executes the commands of docs/how-to/company-ca.md, with an invited user and a client that keeps writing. */
 export async function followCompanyGuide(t: ExecutionContext, options: ClusterOptions, levels = 2): Promise<void> {
   const cluster = await plannedCluster(t, options);
   const port = await freePort();

@@ -39,7 +39,7 @@ function outputOf(t: ExecutionContext, program: string, ...args: readonly string
 }
 
 judge('haproxy').test('HAProxy loads the combined file', async (t) => {
-  const page = readFileSync(new URL('../../../../docs/commands.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/reference/commands.md', import.meta.url), 'utf8');
   const [, format = ''] = /--format (\S+) --out \/etc\/haproxy/.exec(page) ?? [];
   const file = await exported(t, 'm1/server', format);
   t.is(statSync(file).mode & 0o777, 0o600);

@@ -66,6 +66,6 @@ export async function warnOfLostPortalKey(
   const ca = await readCertificate(join(dir, portalFolder(member), portalFiles.authority)).catch(() => undefined);
   if (ca === undefined) return;
   report.warn(
-    `the old host of ${member} has the key of the portal's CA, which can sign in as any user. If you can't wipe it, revoke ${ca.serial} as in ${manualPath('security')}`,
+    `the old host of ${member} has the key of the portal's CA, which can sign in as any user. If you can't wipe it, revoke ${ca.serial} as in ${manualPath('reference/security')}`,
   );
 }

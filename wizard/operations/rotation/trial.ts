@@ -9,6 +9,7 @@ import { connect, createServer } from 'node:tls';
 import { withTimeout } from '#cluster';
 import { authorityFiles, privateMode } from '#pki';
 import { WizardError } from '../../errors/errors.js';
+import { manualPath } from '../../version.js';
 import { nextPkiFolder } from '../../workspace/layout.js';
 import { readTrustBundle } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -58,7 +59,7 @@ export async function requireLoadableCa(workspace: Workspace): Promise<void> {
     if (code === 'CERT_NOT_YET_VALID' || code === 'CERT_HAS_EXPIRED') return;
     throw new WizardError('rotation', `members could not use the new CA, so the rotation was not started: ${message}`, {
       cause,
-      hint: 'docs/company-ca.md lists what its certificate needs',
+      hint: `${manualPath('how-to/company-ca')} lists what its certificate needs`,
     });
   } finally {
     await rm(folder, { recursive: true, force: true });

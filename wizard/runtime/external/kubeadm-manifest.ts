@@ -66,7 +66,10 @@ function hostPathOf({ volumes }: PodSpec, { volumeMounts }: Container, path: str
 
 /** @throws WizardError `host-unfit` if the pod is not this member, or would not use the restored data */
 export function inspectKubeadmManifest(manifest: string, plan: Plan, member: Member): KubeadmPod {
-  const unfit = (what: string, hint = `install the restored data by hand, as ${manualPath('adopting')} describes`) =>
+  const unfit = (
+    what: string,
+    hint = `install the restored data by hand, as ${manualPath('how-to/adopting')} describes`,
+  ) =>
     new WizardError('host-unfit', `${member.name}: etcd.yaml ${escapeInvisible(what)}; no member was changed`, {
       hint,
     });

@@ -43,7 +43,7 @@ export function checkHost(check: HostCheckInput): readonly Finding[] {
     ...when(
       missingTools.length > 0,
       `these commands are missing: ${missingTools.join(', ')}`,
-      `install them; ${manualPath('servers')} lists what a host needs`,
+      `install them; ${manualPath('guide/servers')} lists what a host needs`,
     ),
     ...checkRelease(check),
     ...checkVersion(check),
@@ -69,7 +69,7 @@ function checkRelease({ facts, probe, release }: HostCheckInput): Finding[] {
   }
   const { glibcMinor = Number.POSITIVE_INFINITY, libraries } = probe;
   const missing = libraries.length === 0 ? [] : requirements.libraries.filter((name) => !libraries.includes(name));
-  const hint = `${manualPath('servers')} lists what a host needs`;
+  const hint = `${manualPath('guide/servers')} lists what a host needs`;
   return [
     ...when(
       glibcMinor < requirements.glibcMinor,

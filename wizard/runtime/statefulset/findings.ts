@@ -32,7 +32,7 @@ export function volumeWarnings(plan: Plan, objects: readonly unknown[]): readonl
   if (!isResized && storageClass === valueAt(claim, 'storageClassName')) return [];
   const orphan = `${kubectlCommand(plan)} delete statefulset/${cluster.name} --cascade=orphan`;
   return [
-    `Kubernetes rejects a change of ${isResized ? 'storage' : 'storageClass'} in a StatefulSet. Before applying it, run ${orphan}; the pods keep running. For existing volumes, see ${manualPath('statefulset')}`,
+    `Kubernetes rejects a change of ${isResized ? 'storage' : 'storageClass'} in a StatefulSet. Before applying it, run ${orphan}; the pods keep running. For existing volumes, see ${manualPath('how-to/statefulset')}`,
   ];
 }
 

@@ -100,7 +100,7 @@ function textsOf(plan: Plan): RuntimeTexts {
   return {
     start: apply('DIR'),
     afterMove: undefined,
-    startRestored: `copy these folders into the volumes, as ${manualPath('statefulset')} describes, then run ${command('bootstrap')}`,
+    startRestored: `copy these folders into the volumes, as ${manualPath('how-to/statefulset')} describes, then run ${command('bootstrap')}`,
     kubectl,
     restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
     reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,

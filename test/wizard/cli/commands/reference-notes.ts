@@ -1,4 +1,4 @@
-// What docs/commands.md says besides the catalogue of commands.
+// What docs/reference/commands.md says besides the catalogue of commands.
 
 export const introduction = `# Commands
 
@@ -69,41 +69,42 @@ const notes: Readonly<Record<string, string>> = {
   apply:
     'Never replaces a key. If it is interrupted, run it again. Files that the plan no longer needs are moved to `DIR/retired/`: [plan file](plan-file.md).',
   up: 'Waits until the members are healthy. Ctrl-C stops those that it started.',
-  adopt: 'See [take over a running etcd](adopting.md).',
-  doctor: 'Works for both engines, and for clusters that Quorate did not set up: [troubleshooting](doctor.md).',
+  adopt: 'See [take over a running etcd](../how-to/adopting.md).',
+  doctor:
+    'Works for both engines, and for clusters that Quorate did not set up: [troubleshooting](../how-to/doctor.md).',
   bootstrap:
     'Applies users and roles first and enables auth last. Then it reads everything back, and checks that two requests without permission are rejected.',
   serve: 'Also reads a configuration file in the format of etcd (`--config-file`).',
-  invite: 'See [invite a user](people.md#invite-a-user).',
+  invite: 'See [invite a user](../guide/people.md#invite-a-user).',
   kubeadm:
-    'Safe to repeat. Without `controlPlane` in the plan, run it again after each renewal. Prints what to do next: [Kubernetes](kubernetes.md).',
+    'Safe to repeat. Without `controlPlane` in the plan, run it again after each renewal. Prints what to do next: [Kubernetes](../how-to/kubernetes.md).',
   program:
-    'See [what hosts need](servers.md#what-hosts-need). The archive installs each version in its own folder below `/opt/quorate`, and `quorate` is a symbolic link to one of them. To downgrade, run the printed `ln` command with the older version.',
+    'See [what hosts need](../guide/servers.md#what-hosts-need). The archive installs each version in its own folder below `/opt/quorate`, and `quorate` is a symbolic link to one of them. To downgrade, run the printed `ln` command with the older version.',
   'cert issue': 'The request (`--csr`) may come from any tool, in PEM or DER.',
-  'cert export': 'Formats and their files: [certificates](certificates.md#export-a-certificate).',
+  'cert export': 'Formats and their files: [certificates](../how-to/certificates.md#export-a-certificate).',
   'cert revoke':
-    'Running members of the included store refuse the certificate within a second. If it was interrupted, run it again. What else it ends: [end access](revoking.md).',
+    'Running members of the included store refuse the certificate within a second. If it was interrupted, run it again. What else it ends: [end access](../how-to/revoking.md).',
   'cert renew':
-    'Without names it renews what is due, so it can run from cron: [renewal](renewal.md#renew-certificates).',
+    'Without names it renews what is due, so it can run from cron: [renewal](../how-to/renewal.md#renew-certificates).',
   'cert rotate-ca':
-    'Each stage is verified on the running members before the next one begins: [CA rotation](ca-rotation.md).',
-  'cert verify': 'What it checks: [certificates](certificate-checks.md).',
+    'Each stage is verified on the running members before the next one begins: [CA rotation](../how-to/ca-rotation.md).',
+  'cert verify': 'What it checks: [certificates](../how-to/certificate-checks.md).',
   'user add':
-    'Adds the user to the plan and the store, and writes a certificate and a client kit: [client kits](kits.md).',
+    'Adds the user to the plan and the store, and writes a certificate and a client kit: [client kits](../how-to/kits.md).',
   'user remove':
-    'Revokes the certificates, deletes the store user, lists leases on keys that the user could write, and moves the kit to `DIR/retired/`: [users](people.md).',
+    'Revokes the certificates, deletes the store user, lists leases on keys that the user could write, and moves the kit to `DIR/retired/`: [users](../guide/people.md).',
   'user kit': 'Checks TLS, the user name in the store, and a permitted and a forbidden request.',
   'user request':
     'Writes NAME.key, which stays on that machine, and NAME.csr, which goes to the administrator of the cluster.',
   'user approve': 'The kit in `DIR/users/NAME/` has no key: the user has it.',
-  'member add': 'Works for both engines: [members](members.md).',
-  'access plan': 'Works on any etcd from 3.4 on: [access as code](access.md).',
+  'member add': 'Works for both engines: [members](../how-to/members.md).',
+  'access plan': 'Works on any etcd from 3.4 on: [access as code](../how-to/access.md).',
   'kv get':
     "Works on any etcd v3 endpoint. Without `--endpoints` it takes the settings of `etcdctl` from the environment (`ETCDCTL_*`, as a client kit's `NAME.env` sets them), and without those the cluster in DIR. With `--json`, a key or value that is not UTF-8 is in `keyBase64` or `valueBase64`.",
   'kv watch':
     'Reconnects to another member if its member stops. To continue later without a gap, pass the revision after the last change with `--rev`.',
   'snapshot save':
-    "The file has the format of etcd's own tools, and each engine restores the other's. It is written atomically: [backup and restore](backup.md).",
+    "The file has the format of etcd's own tools, and each engine restores the other's. It is written atomically: [backup and restore](../guide/backup.md).",
 };
 
 export const noteOn = (command: string): string | undefined => notes[command];

@@ -1,7 +1,7 @@
 import type { CliCommand, ParsedCommand } from '../../../../wizard/cli/commands/command.js';
 import { introduction, noteOn, sections } from './reference-notes.js';
 
-// docs/commands.md from the catalogue: what --help says, and what is worth a note.
+// docs/reference/commands.md from the catalogue: what --help says, and what is worth a note.
 
 /** The page, with a section for each group of commands. */
 export function commandReference(commands: readonly CliCommand[]): string {

@@ -4,9 +4,9 @@ import { commands } from '../../../../wizard/cli/commands/catalogue.js';
 import { noted } from './reference-notes.js';
 import { commandReference } from './reference-page.js';
 
-const page = new URL('../../../../../docs/commands.md', import.meta.url);
+const page = new URL('../../../../../docs/reference/commands.md', import.meta.url);
 
-test('docs/commands.md matches the catalogue of commands', (t) => {
+test('docs/reference/commands.md matches the catalogue of commands', (t) => {
   const written = commandReference(commands);
   if (process.env.QUORATE_UPDATE === '1') writeFileSync(page, written);
   t.is(readFileSync(page, 'utf8'), written, 'npm run test:update rewrites the page');

@@ -33,7 +33,7 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
   if (plan.portal === undefined || settings === undefined)
     throw usageError(
       'the plan has no portal.signIn',
-      `${manualPath('single-sign-on')} has recipes for the usual providers`,
+      `${manualPath('how-to/single-sign-on')} has recipes for the usual providers`,
     );
   const callback = portalUrl(plan.portal) + callbackPath;
   // The originals may have been deleted after they were copied.
@@ -64,7 +64,7 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
   let hint = `check portal.signIn.issuer (${settings.issuer}); a provider with a private CA needs portal.signIn.caFile`;
   try {
     context.terminal.say(`found the provider; scopes: ${(await provider.discover()).scope}`);
-    hint = `${manualPath('single-sign-on')} lists the settings`;
+    hint = `${manualPath('how-to/single-sign-on')} lists the settings`;
     context.terminal.say(`this redirect URI has to be registered there: ${callback}`);
     const account = await signIn(context, provider, lines, false);
     await report(

@@ -68,7 +68,7 @@ async function printApplicationSettings({ terminal, dir }: Context, plan: Plan, 
   terminal.say(`PASSWORD is in ${join(dir, kitFiles(user).password)}`);
   if (name === 'patroni')
     terminal.warn(
-      `these settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up (see ${manualPath('applications')})`,
+      `these settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up (see ${manualPath('how-to/applications')})`,
     );
   if (!(await pathExists(join(dir, gatewayFile(user, '.crt')))))
     terminal.next('create that certificate', command('cert issue', gatewayProfile, gatewayName(user)));
