@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { mayBeAlive, processIdentity } from '../../wizard/workspace/process-identity.js';
 import { until } from '../interop/until.js';
 import { freePorts } from '../ports.js';
 import { runHere } from '../wizard/cli/commands/quorate.js';
@@ -68,8 +69,11 @@ export class LocalSite implements Site {
 
   async stopHost(member: string): Promise<void> {
     const pid = await this.processId(member);
-    if (pid !== undefined) process.kill(pid, 'SIGKILL');
-    await until(`${member} has exited`, async () => !(await this.isRunning(member)));
+    if (pid === undefined) return;
+    const identity = processIdentity(pid);
+    process.kill(pid, 'SIGKILL');
+    // Its log disappears from /proc before its ports are closed.
+    await until(`${member} has exited`, async () => !mayBeAlive(identity));
   }
 
   async partition(member: string): Promise<void> {

@@ -17,18 +17,20 @@ export interface ProcessIdentity {
 
 interface Stat {
   readonly state: string;
+  /** Unknown on macOS. */
+  readonly threads?: number;
   readonly started: string;
 }
 
 const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 
-/** Reads proc(5)'s stat, after the name in parentheses: field 3 is the state, field 22 the tick of the start. */
+/** Reads proc(5)'s stat, after the name in parentheses: field 3 is the state, 20 the threads, 22 the tick of the start. */
 function statOf(pid: number): Stat | undefined {
   if (isMacos()) return readProcessStatus(pid);
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return { state: fields[0] ?? '', started: `${bootId()}:${fields[19]}` };
+    return { state: fields[0] ?? '', threads: Number(fields[17]), started: `${bootId()}:${fields[19]}` };
   } catch {
     return undefined;
   }
@@ -117,6 +119,8 @@ export function mayBeAlive(identity: ProcessIdentity): boolean {
   }
   const now = statOf(pid);
   // A zombie accepts signals as if it were alive; a container without an init never reaps it.
-  if (now?.state === 'Z' || now?.state === 'X') return false;
+  const isZombie = now?.state === 'Z' || now?.state === 'X';
+  // That is the state of the main thread. Ports and locks are released only when the last thread exits.
+  if (isZombie && (now.threads ?? 1) <= 1) return false;
   return started === '' || now === undefined || started === now.started;
 }

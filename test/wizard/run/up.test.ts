@@ -337,3 +337,14 @@ test('a zombie does not count as alive', async (t) => {
   await eventually('it is a zombie', () => (mayBeAlive(identity) ? undefined : true));
   t.notThrows(() => process.kill(identity.pid, 0), 'the system still has its number');
 });
+
+judge('python3').test('a process is alive until its last thread has exited', async (t) => {
+  const script = `import ctypes, sys, threading
+threading.Thread(target=sys.stdin.read).start()
+ctypes.CDLL(None).pthread_exit(None)`;
+  const child = spawn('python3', ['-c', script]);
+  t.teardown(() => child.kill('SIGKILL'));
+  const isZombie = () => /\) Z /.test(readFileSync(`/proc/${child.pid}/stat`, 'utf8')) || undefined;
+  await eventually('the main thread has exited', isZombie);
+  t.true(mayBeAlive(processIdentity(child.pid ?? 0)));
+});
