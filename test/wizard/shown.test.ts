@@ -1,7 +1,12 @@
 import { PassThrough } from 'node:stream';
 import test from 'ava';
 import { Terminal } from '../../wizard/cli/terminal.js';
-import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../../wizard/text/shown.js';
+import {
+  escapeInvisible,
+  escapeInvisibleInJson,
+  escapeInvisibleKeepColors,
+  formatFileSize,
+} from '../../wizard/text/shown.js';
 
 const hostile = 'a\u001b[8mhidden\u001b[2J\u001b]0;title\u0007\u202eb\u009b31m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: what a terminal would obey
@@ -39,4 +44,8 @@ test("Quorate's own colours are kept, and sequences that hide text are escaped",
     a: '\u{e0001}\u202e',
     b: ['\n'],
   });
+});
+
+test('a small file is not shown as empty', (t) => {
+  t.deepEqual([1, 16_384, 1_572_864].map(formatFileSize), ['1 KB', '16 KB', '1.5 MB']);
 });

@@ -116,7 +116,8 @@ function memberCount({ memberCount: count }: PlanParts): PlanFinding[] {
   const tolerated = Math.floor((count - 1) / 2);
   if (count > 0 && count % 2 === 0) {
     const what = `${count} members tolerate ${pluralize(tolerated, 'failure')}, the same as ${pluralize(count - 1, 'member')}`;
-    return [warningFinding(['members'], what, `use ${count - 1} or ${count + 1}`)];
+    const hint = `add or remove a member, so that the cluster has ${count + 1} or ${count - 1}`;
+    return [warningFinding(['members'], what, hint)];
   }
   if (count <= 7) return [];
   return [

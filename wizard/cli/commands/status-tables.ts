@@ -137,15 +137,23 @@ export async function sayBootAdvice({ terminal, dir }: Context, { engine, member
   terminal.sayCommands(await bootLine(engine, dir));
 }
 
-export function sayBackup({ terminal, now }: Context, { hostUpkeep }: StatusReport, last: string | undefined): void {
+/** @param wasRestored a restore also rolls back the hosts' reports of their backups */
+export function sayBackup(
+  { terminal, now }: Context,
+  { hostUpkeep }: StatusReport,
+  last: string | undefined,
+  wasRestored = false,
+): void {
   if (last === undefined && hostUpkeep === undefined) return;
-  const hours = Math.floor((now().getTime() - Date.parse(last ?? '')) / 3_600_000);
   if (!terminal.isBrief) terminal.result('');
-  terminal.result(
-    `last good backup: ${last === undefined ? 'none yet' : `${formatTimestamp(last)} UTC, ${pluralize(hours, 'hour')} ago`}`,
-  );
-  if (last === undefined && hostUpkeep?.errors.length === 0)
-    terminal.say('the hosts check every hour whether one is due');
+  if (last !== undefined) {
+    const hours = Math.floor((now().getTime() - Date.parse(last)) / 3_600_000);
+    terminal.result(`last good backup: ${formatTimestamp(last)} UTC, ${pluralize(hours, 'hour')} ago`);
+    return;
+  }
+  terminal.result(`last good backup: ${wasRestored ? 'none since the restore' : 'none yet'}`);
+  if (hostUpkeep?.errors.length === 0) terminal.say('the hosts check every hour whether one is due');
+  if (wasRestored) terminal.say(`to list earlier backups: ${command('snapshot list')}`);
 }
 
 /** A line of crontab(5) that starts the members of DIR when this machine starts. */

@@ -12,6 +12,7 @@ import { areOperational, isRenewalDue } from '../../operations/health/report.js'
 import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../operations/health/summary.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
 import { type Plan, portalUrl } from '../../plan/plan.js';
+import { readRestoreHistory } from '../../workspace/restore-history.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import { writeOutput } from '../output.js';
 import type { Context } from './command.js';
@@ -100,7 +101,9 @@ function withFilesCounted(findings: readonly DoctorFinding[]): readonly DoctorFi
 async function saySummary(context: Context, plan: Plan, summary: HealthSummary): Promise<void> {
   const { terminal } = context;
   sayTables(terminal, summary, context);
-  sayBackup(context, summary, summary.lastBackup);
+  // The status has to be shown with a damaged state.json, too.
+  const restores = await readRestoreHistory(context.dir).catch(() => []);
+  sayBackup(context, summary, summary.lastBackup, restores.length > 0);
   if (summary.fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${summary.fingerprint}`);
   if (terminal.isOnScreen && summary.portal?.running && plan.portal)
     terminal.result(`the portal is running at ${portalUrl(plan.portal)}`);

@@ -4,7 +4,7 @@ import { exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { describeLocalBackups, latestFirst, listHostBackups } from '../../../operations/recovery/backup-locations.js';
 import { backupFolder } from '../../../store/backup-files.js';
-import { formatMegabytes } from '../../../text/shown.js';
+import { formatFileSize } from '../../../text/shown.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -25,7 +25,7 @@ export async function snapshotListCommand(context: Context, { json }: Options<'s
     name,
     savedAt.slice(0, 16).replace('T', ' '),
     error === undefined ? String(revision ?? 'unknown') : 'damaged',
-    formatMegabytes(bytes),
+    formatFileSize(bytes),
   ]);
   if (json === true) terminal.json({ backups: entries, unreachable });
   else if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);

@@ -9,7 +9,7 @@ import { responseTimeoutMs } from '../../../store/health.js';
 import { respondingMembers } from '../../../store/maintenance.js';
 import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../../../store/snapshot-save.js';
 import { tryConnect } from '../../../store/transport.js';
-import { formatMegabytes, pluralize } from '../../../text/shown.js';
+import { formatFileSize, pluralize } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import { findHostInstallation, hostConnectionOptions } from '../on-host.js';
 import type { Options } from '../options.js';
@@ -29,9 +29,7 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
   if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
   else terminal.result(target.path);
   const { revision, keys, size } = status;
-  terminal.done(
-    `revision ${revision}, ${pluralize(keys, 'key')}, ${formatMegabytes(size)}, from ${endpoint}; verified`,
-  );
+  terminal.done(`revision ${revision}, ${pluralize(keys, 'key')}, ${formatFileSize(size)}, from ${endpoint}; verified`);
 }
 
 type Target = Parameters<typeof saveSnapshotFromDataDir>[1];
@@ -68,7 +66,7 @@ async function saveRunning(
     terminal.progress(
       whole === undefined
         ? `waiting for ${endpoint} to create the snapshot`
-        : `${formatMegabytes(done)} of ${formatMegabytes(whole)} from ${endpoint}`,
+        : `${formatFileSize(done)} of ${formatFileSize(whole)} from ${endpoint}`,
     );
   return { endpoint, status: await saveSnapshot({ ...target, client, endpoint, progress }) };
 }
@@ -95,7 +93,7 @@ export async function snapshotStatusCommand(
 ): Promise<void> {
   const path = resolve(file);
   const progress = (done: number, whole: number): void =>
-    terminal.progress(`checking ${formatMegabytes(done)} of ${formatMegabytes(whole)}`);
+    terminal.progress(`checking ${formatFileSize(done)} of ${formatFileSize(whole)}`);
   const status = await statusOf(path, { signal, progress });
   if (json === true) terminal.json(statusJson(status));
   else for (const line of lines(status)) terminal.result(line);
@@ -106,7 +104,7 @@ function lines({ hash, revision, keys, rows, size, version, hasDigest }: Snapsho
     `hash       ${hash.toString(16).padStart(8, '0')}`,
     `revision   ${revision}`,
     `keys       ${keys}, ${rows} rows in all buckets`,
-    `size       ${formatMegabytes(size)}`,
+    `size       ${formatFileSize(size)}`,
     `version    ${version === '' ? 'unknown, before etcd 3.6' : version}`,
     `checksum   ${hasDigest ? 'SHA-256 verified' : 'none, as in a db file from a data folder'}`,
   ];
