@@ -42,6 +42,7 @@ export function keyFromPem(pem: string, where: string): KeyObject {
 }
 
 function unreadableHint(pem: string, where: string): string {
+  if (pem.trim() === '') return 'it is empty; copy it again, or issue a new certificate with a new key';
   if (isSingleLinePem(pem)) return `its text is on one line, as copied from JSON; break it: ${rewrapPemCommand(where)}`;
   if (isEncrypted(pem)) return 'it is encrypted; remove the passphrase with "openssl pkey -in KEY -out KEY.plain"';
   if (pem.startsWith('0')) return derKeyHint(where);

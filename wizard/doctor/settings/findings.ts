@@ -13,6 +13,7 @@ import {
 import { clientFindings } from './clients.js';
 import { resolveEffectiveSettings } from './effective.js';
 import { etcdctlFindings } from './etcdctl.js';
+import { machineFindings } from './machine.js';
 import { manifestCopyFindings } from './manifest-copies.js';
 import { type ConfiguredMember, listenUrls } from './member.js';
 import { referencedFileFindings } from './named-files.js';
@@ -135,6 +136,7 @@ async function checkMember(
     ...refusals.filter((each) => isSupported || !isEtcdOnly(each)),
     ...[...settingsRules, podRule].flatMap((rule) => rule(member)),
     ...(await referencedFileFindings(member, files, options.now)),
+    ...(await machineFindings(member)),
     ...(await permissionFindings(member)),
     ...uncheckedFindings(member),
   ];

@@ -103,6 +103,7 @@ export async function referencedFileFindings(
     if (named === undefined) continue;
     findings.push(
       ...(await certificateFindings(named, member.launch, files, now)),
+      ...(await keyTypeFindings(named.certificate, member)),
       ...(await suiteFindings(named.certificate, member)),
     );
   }
@@ -142,6 +143,18 @@ async function listFindings({ settings, where, release, launch }: ConfiguredMemb
     ];
   });
   return (await Promise.all(checked)).flat();
+}
+
+/** The key types and curves that Go loads. etcd starts with a weak key, but not with any other type. */
+const loadableKeys = ['rsa', 'ed25519', 'secp224r1', 'prime256v1', 'secp384r1', 'secp521r1'];
+
+async function keyTypeFindings(path: string, { where, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
+  const certificate = await readCertificateIfPresent(localPath(path, launch));
+  const key = certificate && publicKeyOf(certificate);
+  const type = key?.asymmetricKeyDetails?.namedCurve ?? key?.asymmetricKeyType;
+  if (launch.program !== 'etcd' || type === undefined || loadableKeys.includes(type)) return [];
+  const hint = 'issue it again with an ECDSA P-256 (prime256v1) or RSA key';
+  return [doctorErrorFinding('settings-refused', where, `etcd can't load the ${type} key of ${path}`, hint)];
 }
 
 /** Finds TLS 1.2 suites that don't match the type of the key, which is part of their names. */

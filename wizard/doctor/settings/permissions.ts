@@ -1,11 +1,12 @@
 // Checks that the user of a systemd unit can open the files that its member needs.
 
 import { execFile } from 'node:child_process';
-import { realpath, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { readdir, realpath, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { quoteShellIfNeeded } from '#templates';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding } from '../finding.js';
+import { isMissing } from './machine.js';
 import { type ConfiguredMember, tlsFlagPrefixes } from './member.js';
 import { localPath } from './named-files.js';
 import type { UnitAccount } from './sources/unit-account.js';
@@ -16,7 +17,7 @@ interface Credentials {
   readonly gids: readonly number[];
 }
 
-const modeBits = { read: 0o4, enter: 0o1, 'write to': 0o7 };
+const modeBits = { read: 0o4, modify: 0o6, enter: 0o1, run: 0o1, create: 0o3, 'write to': 0o7 };
 type Access = keyof typeof modeBits;
 
 const outputOf = (program: string, ...args: readonly string[]): Promise<string> =>
@@ -42,6 +43,21 @@ const ancestorsOf = (path: string): string[] =>
 const isBelow = (path: string, folders: readonly string[]): boolean =>
   folders.some((folder) => `${path}/`.startsWith(`${folder}/`));
 
+/** What etcd writes inside its folders. After a start or a restore as root, these belong to root. */
+async function dataAccess({ settings, launch }: ConfiguredMember): Promise<[string, Access][]> {
+  const data = localPath(settings.get('data-dir'), launch);
+  if (data === undefined || !launch.isInstalled || launch.program !== 'etcd') return [];
+  const wal = localPath(settings.get('wal-dir'), launch) ?? join(data, 'member/wal');
+  const segments = (await readdir(wal).catch(() => [])).filter((name) => name.endsWith('.wal'));
+  return [
+    [join(data, 'member'), 'write to'],
+    [join(data, 'member/snap'), 'write to'],
+    [join(data, 'member/snap/db'), 'modify'],
+    [wal, 'write to'],
+    ...segments.map((name): [string, Access] => [join(wal, name), 'modify']),
+  ];
+}
+
 /** The files that the member opens at startup, and the folders above them. Missing files are reported elsewhere. */
 async function neededAccess(member: ConfiguredMember): Promise<Map<string, Access>> {
   const { settings, launch, configFile } = member;
@@ -51,18 +67,25 @@ async function neededAccess(member: ConfiguredMember): Promise<Map<string, Acces
   // For a unit that is not installed, a data folder here may be another member's.
   const folders = launch.isInstalled ? [settings.get('data-dir'), settings.get('wal-dir')] : [];
   const needed = new Map<string, Access>();
-  for (const named of [configFile, ...tlsFiles, ...folders]) {
-    const path = localPath(named, launch);
-    const target = path && (await realpath(path).catch(() => undefined));
-    if (!path || !target || isBelow(path, launch.account?.ownFolders ?? [])) continue;
-    for (const folder of [path, target].flatMap(ancestorsOf)) if (!needed.has(folder)) needed.set(folder, 'enter');
-    needed.set(target, folders.includes(named) ? 'write to' : 'read');
-  }
+  const need = async (path: string | undefined, access: Access): Promise<void> => {
+    if (!path || isBelow(path, launch.account?.ownFolders ?? [])) return;
+    const target = access === 'create' ? path : await realpath(path).catch(() => undefined);
+    if (target === undefined) return;
+    for (const folder of [path, target].flatMap(ancestorsOf))
+      if (!needed.has(folder) && !(await isMissing(folder))) needed.set(folder, 'enter');
+    needed.set(target, access);
+  };
+  await need(launch.binary, 'run');
+  for (const named of [configFile, ...tlsFiles]) await need(localPath(named, launch), 'read');
+  for (const path of folders.flatMap((named) => localPath(named, launch) ?? []))
+    await need(path, (await isMissing(path)) ? 'create' : 'write to');
+  for (const [path, access] of await dataAccess(member)) await need(path, access);
   return needed;
 }
 
 /** Undefined if an access control list decides, or the file is gone. */
 async function isAllowed(path: string, access: Access, { uid, gids }: Credentials): Promise<boolean | undefined> {
+  if (access === 'create' && (await isMissing(path))) return isAllowed(dirname(path), access, { uid, gids });
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return undefined;
   const grants = (shift: number): boolean => ((found.mode >> shift) & modeBits[access]) === modeBits[access];
@@ -74,6 +97,9 @@ async function isAllowed(path: string, access: Access, { uid, gids }: Credential
 
 function remedy(access: Access, user: string, path: string): string {
   if (access === 'enter') return `move the member's files out of this folder, or run: sudo chmod a+x ${path}`;
+  if (access === 'run') return `sudo chmod a+rx ${path}`;
+  if (access === 'create') return `sudo install -d -m 700 -o ${user} ${path}`;
+  if (access === 'modify') return `sudo chown ${user} ${path} && sudo chmod u+rw ${path}`;
   return access === 'read'
     ? `sudo chown ${user} ${path} && sudo chmod u+r ${path}`
     : `sudo chown -R ${user} ${path} && sudo chmod u+rwx ${path}`;
@@ -97,8 +123,12 @@ export async function permissionFindings(member: ConfiguredMember): Promise<Doct
   if (credentials === undefined) return [unknown('the user or one of its groups does not exist on this machine')];
   if (credentials.uid === 0) return [];
   const findings: DoctorFinding[] = [];
+  // The hint for such a folder also covers its contents.
+  const unwritable: string[] = [];
   for (const [path, access] of needed) {
+    if (isBelow(path, unwritable)) continue;
     const allowed = await isAllowed(path, access, credentials);
+    if (allowed === false && access === 'write to') unwritable.push(path);
     if (allowed === undefined) findings.push(unknown(`it depends on the ACL of ${path}`));
     else if (!allowed)
       findings.push(

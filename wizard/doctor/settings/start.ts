@@ -23,7 +23,7 @@ type Check = (member: ConfiguredMember) => readonly Refusal[];
 
 const isCheckable = (url: MemberUrl): boolean => /^https?$/.test(url.scheme) && isResolved(url.text) && isValidUrl(url);
 const addressOf = ({ host }: MemberUrl): string => (host === 'localhost' ? '127.0.0.1' : canonicalHost(host));
-const allListenUrls = (member: ConfiguredMember): MemberUrl[] =>
+export const allListenUrls = (member: ConfiguredMember): MemberUrl[] =>
   [...listenUrls(member, ''), ...listenUrls(member, 'peer-'), ...urlsOf(member, 'listen-metrics-urls')].filter(
     isCheckable,
   );
@@ -93,6 +93,18 @@ const tlsVersions: Check = ({ settings }) => {
   return settings.has('cipher-suites')
     ? [['--cipher-suites with --tls-min-version=TLS1.3', 'remove --cipher-suites']]
     : [];
+};
+
+/** Go's HTTP/2 server requires one of these (RFC 7540, section 9.2.2). The peer port does not use it. */
+const requiredSuites = ['TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'];
+
+const http2Suites: Check = (member) => {
+  const { settings } = member;
+  const suites = settings.get('cipher-suites');
+  if (suites === undefined || !isResolved(suites) || settings.get('tls-min-version') === 'TLS1.3') return [];
+  const flag = settings.has('listen-client-http-urls') ? 'listen-client-http-urls' : 'listen-client-urls';
+  if (!urlsOf(member, flag).some(isSecure) || requiredSuites.some((suite) => suites.includes(suite))) return [];
+  return [['--cipher-suites lacks the suite that HTTP/2 requires', `add ${requiredSuites.join(' or ')}`]];
 };
 
 const logger: Check = ({ settings, release }) =>
@@ -177,6 +189,7 @@ const checks = [
   advertised,
   timeouts,
   tlsVersions,
+  http2Suites,
   logger,
   keyPairs,
   discovery,

@@ -222,6 +222,12 @@ const look = async (t: ExecutionContext, text: string, { now = 0, here }: Partia
 
 const openssl = judge('openssl');
 
+openssl.test('an empty key file is reported as empty', async (t) => {
+  const shop = workshop(t);
+  writeFileSync(shop.at('server.key'), '');
+  t.regex((await look(t, shop.line)).find(({ code }) => code === 'key-unreadable')?.hint ?? '', /^it is empty/);
+});
+
 openssl.test('a correct configuration has no findings, with ECDSA or RSA keys', async (t) => {
   const shop = workshop(t);
   t.deepEqual(await look(t, shop.line), []);

@@ -32,6 +32,8 @@ export interface LaunchContext {
   readonly pod?: PodContainer;
   /** Present if a unit runs the process directly, with files of this machine. */
   readonly account?: UnitAccount | undefined;
+  /** The absolute path that ExecStart= of an installed unit runs. */
+  readonly binary?: string | undefined;
   /** Values that the entry point of an image gives to flags that are not set. */
   readonly defaults?: Readonly<Record<string, string>>;
   /** The nesting depth of the scripts and shells that start it. */

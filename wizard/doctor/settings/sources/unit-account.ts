@@ -11,8 +11,11 @@ export interface UnitAccount {
   readonly ownFolders: readonly string[];
   /** A directive because of which the files' present modes prove nothing. */
   readonly unknownBecause: string | undefined;
+  /** Whether the service may find programs or addresses that the machine lacks now. */
+  readonly mayAlterMachine: boolean;
 }
 
+const mountDirectives = ['RootDirectory', 'RootImage', 'BindPaths', 'BindReadOnlyPaths'];
 const managedFolders = { StateDirectory: '/var/lib', RuntimeDirectory: '/run', CacheDirectory: '/var/cache' };
 
 /** @param values those of a directive, in order */
@@ -36,7 +39,9 @@ export function readUnitAccount(values: (key: string) => readonly string[]): Uni
       words(key).map((name) => `${parent}/${name}`),
     ),
     unknownBecause:
-      Object.entries(unknowns).find(([, applies]) => applies)?.[0] ??
-      ['RootDirectory', 'RootImage', 'BindPaths', 'BindReadOnlyPaths'].find((key) => last(key) !== ''),
+      Object.entries(unknowns).find(([, applies]) => applies)?.[0] ?? mountDirectives.find((key) => last(key) !== ''),
+    mayAlterMachine:
+      isOn('PrivateNetwork') ||
+      ['ExecStartPre', 'NetworkNamespacePath', ...mountDirectives].some((key) => last(key) !== ''),
   };
 }

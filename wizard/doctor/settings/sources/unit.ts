@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { doctorErrorFinding, doctorWarningFinding } from '../../finding.js';
-import { placeholderMarker, unresolvedMarker } from '../values.js';
+import { isResolved, placeholderMarker, unresolvedMarker } from '../values.js';
 import { findLaunchesInCommand } from './command.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import {
@@ -168,7 +168,12 @@ export async function findLaunchesInUnit(file: SourceFile, files: SourceFiles): 
     files.findings.push(doctorErrorFinding('unit-refused', context.where, 'ExecStart= is set more than once', hint));
   }
   const command = commands.at(-1);
-  if (command !== undefined) return findLaunchesInCommand(commandOf(command, context), context, files);
+  if (command !== undefined) {
+    const words = commandOf(command, context);
+    const [path = ''] = words;
+    const binary = context.isInstalled && isAbsolute(path) && isResolved(path) ? path : undefined;
+    return findLaunchesInCommand(words, { ...context, binary }, files);
+  }
   if (![...context.environment.keys()].some((variable) => variable.startsWith('ETCD_'))) return [];
   return [{ ...withUnresolvedInput(context, 'it has no ExecStart='), program: 'etcd', args: [] }];
 }
