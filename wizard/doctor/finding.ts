@@ -114,7 +114,7 @@ const ownReasons = {
   'store-unreachable': 'members, users and roles were not checked',
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',
-  'member-broken': 'until it is fixed, the cluster tolerates one failure less',
+  'member-broken': 'this member serves no clients, and the cluster is down unless a majority does',
   'host-outdated': 'the host keeps using its old files, so the change has no effect there',
   'members-diverged': 'the data and permissions that a client gets depend on the member that it connects to',
   'edit-pending': 'the running cluster does not match the plan',

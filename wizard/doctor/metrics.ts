@@ -1,4 +1,5 @@
 import { withTimeout } from '#cluster';
+import { command } from '../errors/hints.js';
 import { fetchPage, type TlsCredentials } from '../store/pages.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
@@ -71,7 +72,7 @@ export function quotaFindings({ endpoint, status }: MemberStatusResponse, figure
         'store-full',
         endpoint,
         what,
-        `etcdctl compact, then etcdctl defrag --endpoints ${endpoint}; or raise --quota-backend-bytes`,
+        `${command('compact')}, then ${command('defrag')} (without a plan, add --endpoints and the certificates); or raise --quota-backend-bytes`,
       ),
     ];
   }

@@ -11,11 +11,13 @@ import { rememberMembers, wasMember } from '../runtime/local/known-members.js';
 import { type StartedMember, stopMembers } from '../runtime/local/member-process.js';
 import type { MemberFault } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import { alarmKinds } from '../store/maintenance.js';
 import { withLock } from '../workspace/lock.js';
 import { readMemberPid, requireLocalPids } from '../workspace/pid-files.js';
 import type { Session } from '../workspace/session.js';
 import { isReplacingData } from '../workspace/staged-data.js';
 import { openWorkspace } from '../workspace/workspace.js';
+import type { Alarms } from './health/alarms.js';
 import { findAddedMembers, withoutMembers } from './members/added.js';
 import { joinAddedMembers, prepareAddedMembers } from './members/join.js';
 import { observeLiveMembers, rejectSplitCluster } from './members/live.js';
@@ -30,6 +32,8 @@ export interface StartupResult {
   readonly restarted: readonly string[];
   /** A line for each member whose restart has to wait. */
   readonly pending: readonly string[];
+  /** Only read if all members run. */
+  readonly alarms?: Alarms;
 }
 
 const nameOf = ({ name }: StartedMember): string => name;
@@ -58,11 +62,12 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
     if (options.leaving !== undefined) return result;
     // The cluster accepts no new member while one is down.
     if (result.faults.length > 0) return { ...result, faults: [...result.faults, ...added.map(notJoined)] };
-    rejectSplitCluster(await observeLiveMembers(workspace));
+    const live = await observeLiveMembers(workspace);
+    rejectSplitCluster(live);
     await prepareAddedMembers(workspace, added);
     const drivers = (await joinAddedMembers(workspace, added)).map(({ driver }) => driver);
     const joined = drivers.flatMap((driver) => (driver instanceof LocalDriver ? [...driver.started.values()] : []));
-    return { ...result, started: [...result.started, ...joined] };
+    return { ...result, started: [...result.started, ...joined], alarms: alarmKinds(live.serving) };
   });
 }
 

@@ -174,6 +174,8 @@ test('a store is reported if it is near its quota or mostly unused space', (t) =
     'store-sparse',
   ]);
   t.deepEqual(quotaFindings(seen(1), figures), []);
+  // Unlike etcdctl's command, it needs no revision.
+  t.regex(quotaFindings(seen(1, { dbSize: 90 * mebibyte }), figures)[0]?.hint ?? '', /^quorate compact/);
 });
 
 test('endpoint discovery skips wildcard, loopback, malformed and unencrypted URLs', async (t) => {

@@ -42,8 +42,11 @@ judge('etcd', 'setpriv').test(
       ['missing pages', intact.subarray(0, metaBytes)],
     ] as const) {
       writeFileSync(database, content);
-      t.is((await run('up -d')).code, 1, title);
+      const { code, stderr } = await run('up -d');
+      t.is(code, 1, title);
+      t.regex(stderr, /hint: its data is unusable: quorate recover/, title);
       t.regex((await run('doctor')).stdout, /its database is damaged.*next: quorate recover/s, title);
     }
+    t.regex((await run('recover --yes')).stderr, /there is no backup.*snapshot restore FILE --skip-hash-check/s);
   },
 );

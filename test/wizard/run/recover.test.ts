@@ -28,6 +28,8 @@ for (const engine of ['included', 'etcd'] as const) {
     const status = await run('status');
     t.is(status.code, 1);
     t.regex(status.stderr, /alarm NOSPACE: .*\nhint: quorate recover/);
+    await done('down');
+    t.regex(await done('up -d'), /demo is running: started m1\nwarning: alarm NOSPACE: .*\nhint: quorate recover/);
     t.regex((await run('upkeep')).stderr, /the store is full.*\nhint: quorate recover/);
     t.is((await run('recover --dry-run')).code, 2);
     t.regex((await run('recover')).stderr, /what may be lost: the history of keys[\s\S]*--yes confirms it/);

@@ -6,7 +6,7 @@ import { ClusterError } from '#cluster';
 import { snapshotStatus } from '#cluster/snapshots';
 import { isFolder, listFolder, pathExists } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { command, type NextStep } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
 import type { AgeIdentity } from '../../packaging/age.js';
 import { backupFolder } from '../../store/backup-files.js';
@@ -54,9 +54,18 @@ const describe = ({ path, revision }: BackupFacts): string => `${basename(path)}
 
 const recoverCommand = ({ path }: BackupFile): string => command('recover --backup', path);
 
+/** etcd does not start with a damaged log, even if its database is intact. */
+const restoreDatabase: NextStep = {
+  text: 'with etcd and no backup, try a copy of member/snap/db',
+  command: ['snapshot', 'restore', 'FILE', '--skip-hash-check'],
+};
+
 const noBackup = ({ plan }: Workspace, place: string): WizardError =>
   new WizardError('files-refused', `there is no backup of ${plan.cluster.name} at ${place}`, {
-    hint: [{ text: 'name a backup, or a folder with backups', command: ['recover', '--backup', 'PATH'] }],
+    hint: [
+      { text: 'name a backup, or a folder with backups', command: ['recover', '--backup', 'PATH'] },
+      restoreDatabase,
+    ],
   });
 
 function rejectBackup({ dir, signal }: Workspace, path: string, error: unknown, hint: string): never {

@@ -15,7 +15,7 @@ import {
   requireLocalPids,
 } from '../../workspace/pid-files.js';
 import { processIdentity } from '../../workspace/process-identity.js';
-import { hostRemedy } from '../log-patterns.js';
+import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
 import { spawnDetached, stopProcess } from '../processes.js';
 import type { LaunchCommand } from './launch.js';
 import { logPath, readExitReason } from './member-log.js';
@@ -59,6 +59,10 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   }
 }
 
+/** For a member that printed no hint of its own. */
+const remedyFor = (reason: ExitReason): string | undefined =>
+  reason.isTail !== true && meansLostData(reason) ? 'its data is unusable: quorate recover' : hostRemedy(reason);
+
 function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: number): Promise<WizardError> {
   return new Promise((resolve) => {
     child.once('exit', async (code, signal) => {
@@ -68,7 +72,8 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
         return;
       }
       const how = signal === null ? `ended with code ${code}` : `was killed by ${signal}`;
-      const { text, hint = hostRemedy({ text }), code: memberCode, isTail } = await readExitReason(dir, name, logFrom);
+      const reason = await readExitReason(dir, name, logFrom);
+      const { text, hint = remedyFor(reason), code: memberCode, isTail } = reason;
       const whole = `the whole log is ${logPath(dir, name)}`;
       resolve(
         new WizardError('member-failed', `member ${name} ${how}: ${text}`, {

@@ -7,6 +7,7 @@ import type { MemberFault } from '../../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
 import type { Session } from '../../../workspace/session.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
+import { type Alarms, warnOfAlarms } from '../../health/alarms.js';
 import { stopBackgroundPortal } from '../../portal/background.js';
 import { resumePortal } from '../../portal/start.js';
 import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
@@ -27,14 +28,22 @@ export async function startLocalCluster(
 ): Promise<readonly StartedMember[]> {
   const { report, dir, signal, say } = session;
   throwRefusals(await findRefusedEdits(openWorkspace(session, plan)));
-  const { started, faults, restarted, pending } = await startCluster({
+  const {
+    started,
+    faults,
+    restarted,
+    pending,
+    alarms = [],
+  } = await startCluster({
     ...session,
     plan,
     newCluster,
     appliesAccess: true,
   });
-  if (faults.length === 0) report.done(summary(plan, started, faults));
-  else report.say(summary(plan, started, faults));
+  const outcome = summary(plan, started, faults, alarms);
+  if (faults.length === 0 && alarms.length === 0) report.done(outcome);
+  else report.say(outcome);
+  warnOfAlarms(session, alarms);
   const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
   if (exposure !== undefined) say(exposure);
   if (restarted.length > 0) report.say(`restarted with their present settings: ${restarted.join(', ')}`);
@@ -60,6 +69,7 @@ function summary(
   { cluster, members }: Plan,
   started: readonly StartedMember[],
   faults: readonly MemberFault[],
+  alarms: Alarms,
 ): string {
   const names = started.map(({ name }) => name).join(', ');
   if (faults.length > 0) {
@@ -68,7 +78,7 @@ function summary(
   }
   return started.length === 0
     ? `all ${members.length} members of ${cluster.name} are running already`
-    : `${cluster.name} is healthy: started ${names}`;
+    : `${cluster.name} is ${alarms.length === 0 ? 'healthy' : 'running'}: started ${names}`;
 }
 
 /** Needs no plan. @returns the members that were running */
