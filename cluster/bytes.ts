@@ -14,6 +14,16 @@ export const keyToLatin1 = (key: Uint8Array): string => asBuffer(key).toString('
 
 export const keyFromLatin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
+/** Like `Buffer.compare` for a key in each form, without converting either. */
+export function compareLatin1(text: string, key: Uint8Array): number {
+  const length = Math.min(text.length, key.length);
+  for (let at = 0; at < length; at++) {
+    const order = text.charCodeAt(at) - (key[at] as number);
+    if (order !== 0) return order;
+  }
+  return text.length - key.length;
+}
+
 const two32 = 2 ** 32;
 
 /** 8 bytes, big-endian, without the cost of a bigint. */

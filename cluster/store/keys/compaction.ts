@@ -5,7 +5,7 @@ import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
 import type { History } from './history.js';
 import type { KeyTree } from './key-tree.js';
-import { type ChangeId, changeIdKey, decodeKeyHead, type RevisionRecord, readChangeId } from './records.js';
+import { type ChangeId, changeIdKey, decodeKeyHead, type RevisionRecord, readChangeId, sameChangeId } from './records.js';
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');
@@ -131,9 +131,7 @@ export class Compaction {
     this.#history.remove(changeId, { depth: record.depth, root: record.root ?? changeId });
     this.#metrics.removed += 1;
     const row = this.#keys.get(record.key);
-    const head = row && decodeKeyHead(row);
-    if (head !== undefined && head.mod.main === changeId.main && head.mod.sub === changeId.sub)
-      this.#keys.removeDead(record.key);
+    if (row !== undefined && sameChangeId(decodeKeyHead(row).mod, changeId)) this.#keys.removeDead(record.key, row);
   }
 }
 

@@ -13,6 +13,7 @@ import {
   type RevisionRecord,
   readChangeId,
   valueOfRecord,
+  writeChangeId,
 } from './records.js';
 
 export interface FoundKey extends KeyVersion {
@@ -27,6 +28,8 @@ export interface FoundKey extends KeyVersion {
 const milestoneEvery = 16;
 const mark = new Uint8Array([1]);
 const lastSub = 0xffffffff;
+/** Reused, because a range looks up one record for each key. */
+const lookupKey = Buffer.alloc(changeIdBytes);
 
 /**
  * The records of all changes by their id, oldest first, with links back along each key's chain. Example: a read at revision 41
@@ -58,8 +61,9 @@ export class History {
   }
 
   valueAt(changeId: ChangeId): Uint8Array {
-    const row = this.#records.get(changeIdKey(changeId));
-    assert(row !== undefined, `no record of revision ${changeId.main}`);
+    writeChangeId(lookupKey, changeId, 0);
+    const row = this.#records.get(lookupKey);
+    if (row === undefined) assert.fail(`no record of revision ${changeId.main}`);
     return valueOfRecord(row);
   }
 

@@ -1,3 +1,4 @@
+import { isLive } from './records.js';
 import { readUint64, writeUint64 } from '../../bytes.js';
 import type { KeyRange } from '../../operations/kv.js';
 import type { RangeOptions, Table, TableSource } from '../../tables.js';
@@ -66,22 +67,23 @@ export class KeyTree {
     return row && this.#keys.get(row);
   }
 
-  /** `wasLive`: whether the replaced head was live; undefined when there was none. */
-  put(key: Uint8Array, head: Uint8Array, live: boolean, wasLive: boolean | undefined): void {
+  /** @param previous the key's current head */
+  put(key: Uint8Array, head: Uint8Array, previous: Uint8Array | undefined): void {
     const row = this.#makeRow(key);
-    this.#keys.put(row, head);
-    if (!live && wasLive !== false) this.#dead.put(row, mark);
-    if (live && wasLive === false) this.#dead.delete(row);
+    const wasDead = previous !== undefined && !isLive(previous);
+    this.#keys.put(row, head, previous ?? null);
+    if (!isLive(head) && !wasDead) this.#dead.put(row, mark, null);
+    if (isLive(head) && wasDead) this.#dead.delete(row, mark);
   }
 
-  /** Removes a deleted key, and the directories that only it needed. */
-  removeDead(key: Uint8Array): void {
+  /** Removes a deleted key with its current head, and the directories that only it needed. */
+  removeDead(key: Uint8Array, head: Uint8Array): void {
     const path = this.#path(key);
     const leaf = path?.at(-1);
     if (path === undefined || leaf === undefined) return;
     const row = rowKey(leaf, key.subarray(leaf.depth * keySegmentBytes));
-    this.#keys.delete(row);
-    this.#dead.delete(row);
+    this.#keys.delete(row, head);
+    this.#dead.delete(row, mark);
     for (let n = path.length - 1; n > 0; n--) {
       const [directory, parent] = [path[n], path[n - 1]];
       if (directory === undefined || parent === undefined || !this.#isEmptyDirectory(directory)) return;
@@ -92,8 +94,8 @@ export class KeyTree {
   /** In key order. Lazy: the tree must not change during the iteration. */
   *range(bounds: Bounds): Generator<Entry> {
     if (this.#flat) {
-      for (const [row, head] of this.#keys.range(leafBounds(rootDirectory, bounds)))
-        yield [row.subarray(rootDirectory.tag.length), head];
+      for (const row of this.#keys.range(leafBounds(rootDirectory, bounds)))
+        yield [row[0].subarray(rootDirectory.tag.length), row[1]];
       return;
     }
     const levels = [this.#enter(rootDirectory, bounds)];
@@ -149,6 +151,7 @@ export class KeyTree {
   }
 
   #makeRow(key: Uint8Array): Buffer {
+    if (key.length <= keySegmentBytes) return rowKey(rootDirectory, key);
     let parent = rootDirectory;
     while (key.length > (parent.depth + 1) * keySegmentBytes) {
       const row = rowKey(parent, segmentOf(key, parent.depth));

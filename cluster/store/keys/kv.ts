@@ -22,11 +22,11 @@ import type { TableSource } from '../../tables.js';
 import { Compaction, latestRevision } from './compaction.js';
 import { DeletedRuns } from './deleted-runs.js';
 import { type FoundKey, History, LeasedKeys } from './history.js';
-import { KeyTree } from './key-tree.js';
+import { boundsOf, KeyTree } from './key-tree.js';
 import {
   type ChangeId,
   decodeKeyHead,
-  encodeKeyHead,
+  encodeKeyHead, isLive,
   type KeyHead,
   type RevisionRecord,
   tombstone,
@@ -158,7 +158,7 @@ export class Kv {
   deleteKeysOf(lease: LeaseId): number {
     const keys = this.#leased.of(lease);
     this.#atOneRevision(() => {
-      for (const key of keys) this.#delete(key);
+      for (const key of keys) this.#delete(key, this.#keys.get(key));
     });
     return keys.length;
   }
@@ -251,23 +251,21 @@ export class Kv {
   #put(op: Put): PutResult {
     this.#metrics.puts += 1;
     this.#metrics.putBytes += op.key.length + op.value.length;
-    const old = this.#head(op.key);
+    const row = this.#keys.get(op.key);
+    const old = row && decodeKeyHead(row);
     const live = old?.live === true;
     const changeId = this.#nextChangeId();
-    const head: KeyHead = {
-      live: true,
-      mod: changeId,
-      create: live ? old.create : changeId.main,
-      version: live ? old.version + 1 : 1,
-      lease: op.ignoreLease && live ? old.lease : op.lease,
-      ...this.#link(old, changeId),
-    };
+    const create = live ? old.create : changeId.main;
+    const version = live ? old.version + 1 : 1;
+    const lease = op.ignoreLease && live ? old.lease : op.lease;
+    const { depth, root } = this.#link(old, changeId);
+    const head: KeyHead = { live: true, mod: changeId, create, version, lease, depth, root };
     const prevKv = op.prevKv && live ? this.#view.keyValue({ key: op.key, value: undefined, ...old }) : undefined;
     // ignore_value keeps the old value, unless the same txn has deleted the key before (etcd panics in that case).
     const value = op.ignoreValue && live ? this.#history.valueAt(old.mod) : op.value;
     const before = this.#chained(old)?.mod;
-    this.#append(changeId, { tombstone: false, key: op.key, value, before, ...head });
-    this.#keys.put(op.key, encodeKeyHead(head), true, old?.live);
+    this.#append(changeId, { tombstone: false, key: op.key, value, create, version, lease, before, depth, root });
+    this.#keys.put(op.key, encodeKeyHead(head), row);
     if (live) this.#leased.detach(old);
     else this.#deleted.noteCreated(op.key);
     this.#leased.attach(head, op.key);
@@ -275,22 +273,29 @@ export class Kv {
   }
 
   #deleteRange(op: DeleteRange): DeleteRangeResult {
-    const found = [...this.#view.versions(op, this.#latest, this.#latest)];
-    const prevKvs = op.prevKv ? found.map((version) => this.#view.keyValue(version)) : [];
-    for (const { key } of found) this.#delete(key);
+    const versions = op.prevKv ? this.#view.versions(op, this.#latest, this.#latest) : [];
+    const prevKvs = Array.from(versions, (version) => this.#view.keyValue(version));
+    const found = this.#liveHeads(op);
+    for (const [key, row] of found) this.#delete(key, row);
     return { kind: 'delete-range', deleted: found.length, prevKvs };
   }
 
-  #delete(key: Uint8Array): void {
-    const old = this.#head(key);
-    assert(old !== undefined);
+  #liveHeads(range: KeyRange): readonly (readonly [key: Uint8Array, head: Uint8Array])[] {
+    if (range.end?.length) return [...this.#deleted.range(boundsOf(range), this.#latest)];
+    const row = this.#keys.get(range.key);
+    return row !== undefined && isLive(row) ? [[range.key, row]] : [];
+  }
+
+  #delete(key: Uint8Array, row: Uint8Array | undefined): void {
+    assert(row !== undefined);
+    const old = decodeKeyHead(row);
     this.#leased.detach(old);
     this.#metrics.deletes += 1;
-    const changeId = this.#nextChangeId();
-    const link = this.#link(old, changeId);
-    const dead: KeyHead = { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link };
-    this.#append(changeId, tombstone(key, old.mod, link));
-    this.#keys.put(key, encodeKeyHead(dead), false, true);
+    const mod = this.#nextChangeId();
+    const { depth, root } = this.#link(old, mod);
+    const dead: KeyHead = { live: false, mod, create: revision(0), version: 0, lease: noLease, depth, root };
+    this.#append(mod, tombstone(key, old.mod, dead));
+    this.#keys.put(key, encodeKeyHead(dead), row);
   }
 
   #append(changeId: ChangeId, record: RevisionRecord): void {

@@ -187,7 +187,7 @@ const putChangeId = (bytes: Uint8Array, { main, sub }: ChangeId, at: number): nu
 
 const takeChangeId = (fields: VarintReader): ChangeId => ({ main: revision(fields.next()), sub: fields.next() });
 
-const sameChangeId = (a: ChangeId, b: ChangeId): boolean => a.main === b.main && a.sub === b.sub;
+export const sameChangeId = (a: ChangeId, b: ChangeId): boolean => a.main === b.main && a.sub === b.sub;
 
 export const tombstone = (key: Uint8Array, before: ChangeId, link: ChainPosition): RevisionRecord => ({
   tombstone: true,
@@ -197,10 +197,11 @@ export const tombstone = (key: Uint8Array, before: ChangeId, link: ChainPosition
   version: 0,
   lease: noLease,
   before,
-  ...link,
+  depth: link.depth,
+  root: link.root,
 });
 
-function writeChangeId(bytes: Buffer, { main, sub }: ChangeId, at: number): void {
+export function writeChangeId(bytes: Buffer, { main, sub }: ChangeId, at: number): void {
   writeUint64(bytes, main, at);
   bytes.writeUInt32BE(sub, at + 8);
 }

@@ -147,7 +147,7 @@ export class HistoryImporter {
       ? { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link }
       : { live: true, mod: changeId, create, version, lease, ...link };
     this.#history.append(changeId, { before: before?.mod, ...change, ...link });
-    this.#keys.put(key, encodeKeyHead(head), head.live, old?.live);
+    this.#keys.put(key, encodeKeyHead(head), row);
     if (old?.live) this.#leased.detach(old);
     this.#leased.attach(head, key);
   }

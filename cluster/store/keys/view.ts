@@ -107,9 +107,9 @@ export class KvReader {
       if (version !== undefined) yield foundAt(range.key, version);
       return;
     }
-    for (const [key, row] of this.#deleted.range(boundsOf(range), at)) {
-      const version = this.#versionOf(row, at, latest);
-      if (version !== undefined) yield foundAt(key, version);
+    for (const entry of this.#deleted.range(boundsOf(range), at)) {
+      const version = this.#versionOf(entry[1], at, latest);
+      if (version !== undefined) yield foundAt(entry[0], version);
     }
   }
 

@@ -17,13 +17,17 @@ import type { LmdbTable } from './layered-table.js';
 
 export type LmdbRoot = RootDatabase<Buffer, Uint8Array>;
 
+/** Up to this length, a loop copies faster than creating a view for `set`. */
+const maxLoopBytes = 48;
+
 /**
  * Copies bytes out of a buffer that LMDB reuses. The copy is in Node's pool; LMDB's own copies would take an
  * ArrayBuffer each.
  */
 function pooled(bytes: Uint8Array, from: number, to: number): Buffer {
   const copy = Buffer.allocUnsafe(to - from);
-  copy.set(new Uint8Array(bytes.buffer, bytes.byteOffset + from, to - from));
+  if (to - from <= maxLoopBytes) for (let at = from; at < to; at++) copy[at - from] = bytes[at] as number;
+  else copy.set(new Uint8Array(bytes.buffer, bytes.byteOffset + from, to - from));
   return copy;
 }
 
@@ -33,8 +37,9 @@ const binary = {
     decode: (bytes: Buffer): Buffer => pooled(bytes, 0, bytes.length),
   },
   keyEncoder: {
-    writeKey(key: Uint8Array, target: Buffer, start: number): number {
-      target.set(key, start);
+    writeKey(key: Uint8Array | string, target: Buffer, start: number): number {
+      if (typeof key === 'string') for (let at = 0; at < key.length; at++) target[start + at] = key.charCodeAt(at);
+      else target.set(key, start);
       return start + key.length;
     },
     readKey: (target: Buffer, start: number, end: number): Buffer => pooled(target, start, end),
@@ -91,7 +96,7 @@ function beginFreeList(root: LmdbRoot): void {
 }
 
 export const openLmdbTable = (root: LmdbRoot, name: string): LmdbTable =>
-  root.openDB<Buffer, Uint8Array>({ name, ...binary });
+  root.openDB<Buffer, Uint8Array | string>({ name, ...binary });
 
 /** The names of the tables in the file. lmdb-js stores them as C strings with a trailing zero. */
 export const tableNames = (root: LmdbRoot): string[] =>

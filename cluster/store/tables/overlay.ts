@@ -1,91 +1,101 @@
 // Writes to one table that are not in LMDB yet. One overlay takes new writes while the previous one is being committed.
 
+import { compareLatin1, keyToLatin1 } from '../../bytes.js';
 import type { RangeOptions } from '../../tables.js';
 
-/** Estimated overhead per entry, for the memory limit: a Map slot, a string header, a view. */
-const entryBytes = 120;
-/** Up to this many new keys are inserted one by one; more are sorted and merged. */
-const insertMax = 32;
+/** Estimated overhead per write, for the memory limit: a Map slot, an object, a string header, a view. */
+const writeBytes = 160;
+
+/** The last write to a key. */
+export interface Write {
+  /** As latin1. */
+  readonly key: string;
+  /** `null` marks a deletion. */
+  value: Uint8Array | null;
+  /** Whether the layers below contain the key. Their contents do not change while this overlay exists. */
+  readonly existsBelow: boolean;
+}
 
 export class Overlay {
-  /** `null` marks a deletion. */
-  readonly values = new Map<string, Uint8Array | null>();
-  /**
-   * Whether the layers below contain a key. They do not change while this overlay exists, so it is looked up only once.
-   */
-  readonly #below = new Map<string, boolean>();
-  #sorted: string[] = [];
-  #fresh: string[] = [];
+  readonly writes = new Map<string, Write>();
+  readonly #sorted: Write[] = [];
+  #unsorted: Write[] = [];
+  #minKey: string | undefined;
   #bytes = 0;
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  set(key: string, value: Uint8Array | null): void {
-    const old = this.values.get(key);
-    if (old === undefined) {
-      this.#fresh.push(key);
-      this.#bytes += key.length + entryBytes;
-    }
-    this.#bytes += (value?.length ?? 0) - (old?.length ?? 0);
-    this.values.set(key, value);
+  get(key: Uint8Array): Write | undefined {
+    // Records are appended, so most reads of them end here, without creating a string.
+    if (this.#minKey === undefined || compareLatin1(this.#minKey, key) > 0) return undefined;
+    return this.writes.get(keyToLatin1(key));
   }
 
-  /** The keys with from <= key < to, in order. */
-  keys(from: string | undefined, to: string | undefined): readonly string[] {
+  /** @param existed whether the table contained the key before this write */
+  set(key: string, value: Uint8Array | null, existed: boolean): void {
+    const write = this.writes.get(key) ?? this.#add(key, existed);
+    this.#bytes += (value?.length ?? 0) - (write.value?.length ?? 0);
+    write.value = value;
+  }
+
+  /** A new array, in the order of the range. */
+  range({ from, to, reverse }: RangeOptions): Write[] {
+    if (this.writes.size === 0) return [];
     this.#sort();
-    const low = from === undefined ? 0 : lowerBound(this.#sorted, from);
-    const high = to === undefined ? this.#sorted.length : lowerBound(this.#sorted, to);
-    return low === 0 && high === this.#sorted.length ? this.#sorted.slice() : this.#sorted.slice(low, high);
+    const low = from === undefined ? 0 : lowerBound(this.#sorted, keyToLatin1(from));
+    const high = to === undefined ? this.#sorted.length : lowerBound(this.#sorted, keyToLatin1(to));
+    const writes = this.#sorted.slice(low, high);
+    return reverse ? writes.reverse() : writes;
   }
 
   /** By how many rows this overlay changes the number of rows in the range. */
-  countDelta(from: string | undefined, to: string | undefined, below: (key: string) => boolean): number {
+  countDelta(options: RangeOptions): number {
     let delta = 0;
-    for (const key of this.keys(from, to)) {
-      let was = this.#below.get(key);
-      if (was === undefined) {
-        was = below(key);
-        this.#below.set(key, was);
-      }
-      delta += (this.values.get(key) === null ? 0 : 1) - (was ? 1 : 0);
-    }
+    for (const { value, existsBelow } of this.range(options)) delta += Number(value !== null) - Number(existsBelow);
     return delta;
   }
 
-  /** Adds the contents of a newer overlay. */
+  /** Adds the contents of the overlay directly above. */
   absorb(newer: Overlay): void {
-    for (const [key, value] of newer.values) this.set(key, value);
+    for (const { key, value, existsBelow } of newer.writes.values()) this.set(key, value, existsBelow);
   }
 
+  #add(key: string, existsBelow: boolean): Write {
+    const write: Write = { key, value: null, existsBelow };
+    this.writes.set(key, write);
+    this.#unsorted.push(write);
+    this.#bytes += key.length + writeBytes;
+    if (this.#minKey === undefined || key < this.#minKey) this.#minKey = key;
+    return write;
+  }
+
+  /** Merges from the back, so that each sorted write moves at most once, and those before the new ones stay. */
   #sort(): void {
-    const fresh = this.#fresh;
-    if (fresh.length === 0) return;
-    this.#fresh = [];
-    const last = this.#sorted.at(-1);
-    const first = fresh[0] ?? '';
-    if (fresh.length <= insertMax && last !== undefined && first < last) {
-      for (const key of fresh) this.#sorted.splice(lowerBound(this.#sorted, key), 0, key);
-      return;
+    if (this.#unsorted.length === 0) return;
+    const added = this.#unsorted.sort((a, b) => (a.key < b.key ? -1 : 1));
+    this.#unsorted = [];
+    const sorted = this.#sorted;
+    let unmoved = sorted.length;
+    for (const write of added) sorted.push(write);
+    let free = sorted.length;
+    for (const write of added.reverse()) {
+      const position = lowerBound(sorted, write.key, unmoved);
+      while (unmoved > position) sorted[--free] = sorted[--unmoved] as Write;
+      sorted[--free] = write;
     }
-    fresh.sort(compareText);
-    // Keys appended in order, such as revisions, need no sorting; otherwise V8 merges two ascending runs in linear
-    // time.
-    const append = last === undefined || last < (fresh[0] ?? '');
-    for (const key of fresh) this.#sorted.push(key);
-    if (!append) this.#sorted.sort(compareText);
   }
 }
 
-const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
-
-function lowerBound(sorted: readonly string[], key: string): number {
+/** The number of writes among the first `length` whose key is smaller. */
+function lowerBound(sorted: readonly Write[], key: string, length = sorted.length): number {
+  if (length === 0 || (sorted[length - 1] as Write).key < key) return length;
   let low = 0;
-  let high = sorted.length;
+  let high = length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((sorted[middle] ?? '') < key) low = middle + 1;
+    if ((sorted[middle] as Write).key < key) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -5,8 +5,7 @@ import type { Index } from '../../numbers.js';
 import type { RangeOptions, Table, TableSource } from '../../tables.js';
 import { verifyPages } from '../inspection/inspection.js';
 import type { PageFile } from '../inspection/page-file.js';
-import type { LmdbTable } from './layered-table.js';
-import { rowRange } from './overlay.js';
+import { type LmdbTable, readRows } from './layered-table.js';
 
 /**
  * The state at one index, readable while writes continue. LMDB cannot reuse its pages meanwhile, so a view is held only
@@ -83,11 +82,7 @@ class ViewedTable implements Table {
   }
 
   range(options: RangeOptions = {}): Iterable<readonly [Uint8Array, Uint8Array]> {
-    const { from, to } = options;
-    const transaction = this.#transaction();
-    if (this.#rows === undefined || (from !== undefined && to !== undefined && Buffer.compare(from, to) >= 0))
-      return [];
-    return this.#rows.getRange({ transaction, ...rowRange(options) }).map(({ key, value }) => [key, value] as const);
+    return readRows(this.#rows, options, this.#transaction());
   }
 
   put(): never {
