@@ -87,8 +87,10 @@ export class LeaseDeadlines implements LeaseObserver {
   /** Sorted by expiry time; on a follower in the given order. */
   inOrder(leases: readonly Lease[]): readonly Lease[] {
     if (!this.#leading) return leases;
-    const endOf = ({ id }: Lease): number => this.#timers.get(id)?.deadline ?? 0;
-    return [...leases].sort((a, b) => endOf(a) - endOf(b));
+    return leases
+      .map((lease) => ({ lease, deadline: this.#timers.get(lease.id)?.deadline ?? 0 }))
+      .sort((a, b) => a.deadline - b.deadline)
+      .map(({ lease }) => lease);
   }
 
   /**

@@ -27,23 +27,26 @@ export interface LeaseObserver {
 export class Leases {
   readonly #follower: LeaseObserver | undefined;
   #rows: Table;
+  /** The contents of the table. */
+  #leases: Map<LeaseId, Lease>;
 
   constructor(tables: TableSource, follower?: LeaseObserver) {
     this.#follower = follower;
     this.#rows = tables('leases');
+    this.#leases = readLeases(this.#rows);
   }
 
   has(id: LeaseId): boolean {
-    return id !== noLease && this.#rows.get(encodeUint64(id)) !== undefined;
+    return this.#leases.has(id);
   }
 
   get(id: LeaseId): Lease | undefined {
-    const row = id === noLease ? undefined : this.#rows.get(encodeUint64(id));
-    return row && leaseOf(id, row);
+    return this.#leases.get(id);
   }
 
-  *list(): Generator<Lease> {
-    for (const [key, row] of this.#rows.range()) yield leaseOf(leaseId(asBuffer(key).readBigInt64BE()), row);
+  /** The order can differ between members. */
+  list(): Iterable<Lease> {
+    return this.#leases.values();
   }
 
   /** @throws ClusterError lease-exists, lease-ttl-too-large, lease-not-found (for id 0) */
@@ -65,6 +68,7 @@ export class Leases {
 
   remove(id: LeaseId): void {
     this.#rows.delete(encodeUint64(id));
+    this.#leases.delete(id);
     this.#follower?.revoked(id);
   }
 
@@ -76,10 +80,13 @@ export class Leases {
 
   reload(tables: TableSource): void {
     this.#rows = tables('leases');
+    this.#leases = readLeases(this.#rows);
     this.#follower?.replaced();
   }
 
-  #put({ id, seconds, remainingSeconds }: Lease): void {
+  #put(lease: Lease): void {
+    const { id, seconds, remainingSeconds } = lease;
+    this.#leases.set(id, lease);
     this.#rows.put(encodeUint64(id), Buffer.concat([encodeUint64(seconds), encodeUint64(remainingSeconds)]));
   }
 }
@@ -94,7 +101,13 @@ export function checkLeaseTtl(seconds: number): void {
 const notFound = (id: LeaseId): ClusterError =>
   new ClusterError('lease-not-found', `lease ${formatHexId(id)} does not exist`, { lease: id });
 
-function leaseOf(id: LeaseId, row: Uint8Array): Lease {
-  const bytes = asBuffer(row);
-  return { id, seconds: Number(bytes.readBigInt64BE(0)), remainingSeconds: Number(bytes.readBigInt64BE(8)) };
+function readLeases(rows: Table): Map<LeaseId, Lease> {
+  const leases = new Map<LeaseId, Lease>();
+  for (const [key, row] of rows.range()) {
+    const id = leaseId(asBuffer(key).readBigInt64BE());
+    const seconds = Number(asBuffer(row).readBigInt64BE(0));
+    const remainingSeconds = Number(asBuffer(row).readBigInt64BE(8));
+    leases.set(id, { id, seconds, remainingSeconds });
+  }
+  return leases;
 }
