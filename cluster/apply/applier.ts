@@ -5,13 +5,12 @@ import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Leases } from '../lease/leases.js';
 import type { DowngradeState } from '../members/downgrade.js';
 import type { Members } from '../members/members.js';
-import type { Index, LeaseId, Term } from '../numbers.js';
+import type { Index, LeaseId, MemberId, Term } from '../numbers.js';
 import {
   type Action,
   type ActionOutcome,
   type ActionResult,
   type AuthOperation,
-  type Caller,
   isMemberChange,
   type LeaseAction,
 } from '../operations/action.js';
@@ -19,12 +18,15 @@ import type { Entry, EntryKind } from '../raft/types.js';
 import type { Kv } from '../store/keys/kv.js';
 import type { Backend } from '../store/tables/backend.js';
 import { type Command, decodeCommand, type ProposalId } from './command.js';
+import { withoutOwnerSearches } from './owner-searches.js';
 import { PermissionChecker } from './permissions.js';
 
 /** The key-value store: a Kv, or an object that always refers to the current one after snapshots. */
 type KeyValues = Pick<Kv, 'revision' | 'apply' | 'compact' | 'keysOf' | 'deleteKeysOf'>;
 
 interface ApplierOptions {
+  /** If given, this member does not search for the owners of locks that others have proposed. */
+  readonly memberId?: MemberId | undefined;
   readonly backend: Pick<Backend, 'transact'>;
   readonly kv: KeyValues;
   readonly auth: Auth;
@@ -34,7 +36,7 @@ interface ApplierOptions {
   readonly downgrade: DowngradeState;
 }
 
-/** The outcome of a proposal: the same on all members, although only the proposer has a caller waiting for it. */
+/** The outcome of a proposal: the same on all members, except that only the proposer finds the owner of a lock. */
 export interface ApplyResult {
   readonly proposal: ProposalId;
   readonly action: Action['kind'];
@@ -89,15 +91,17 @@ export class Applier {
     return this.#options.backend.transact(index, () => command && this.#applied(command, entry));
   }
 
-  #applied({ proposal, caller, action }: Command, entry: EntryHead): ApplyResult {
-    return { proposal, action: action.kind, outcome: this.#outcome(caller, action, entry) };
+  #applied(command: Command, entry: EntryHead): ApplyResult {
+    return { proposal: command.proposal, action: command.action.kind, outcome: this.#outcome(command, entry) };
   }
 
-  #outcome(caller: Caller | undefined, action: Action, entry: EntryHead): ActionOutcome | ClusterError {
+  #outcome({ proposal, caller, action }: Command, entry: EntryHead): ActionOutcome | ClusterError {
+    const { memberId = proposal.proposer } = this.#options;
     try {
       this.#options.alarms.checkAction(action);
       this.#permissions.checkAction(caller, action);
-      return { result: this.#carryOut(action, entry), revision: this.#options.kv.revision };
+      const needed = action.kind === 'txn' && memberId !== proposal.proposer ? withoutOwnerSearches(action) : action;
+      return { result: this.#carryOut(needed, entry), revision: this.#options.kv.revision };
     } catch (error) {
       if (error instanceof ClusterError && !localErrors.has(error.code)) return error;
       throw error;

@@ -92,7 +92,7 @@ const memberConfig = ({ values }: ParsedFlags) => ({
   corsOrigins: values.cors,
   hostsAllowed: values['host-whitelist'],
   autoCompaction: parseAutoCompaction(values['auto-compaction-mode'], values['auto-compaction-retention']),
-  compactionBatch: values['compaction-batch-limit'] || 500,
+  compactionBatch: values['compaction-batch-limit'] || 100,
   compactionPauseMs: values['compaction-sleep-interval'],
   corruptCheckMs: values['corrupt-check-time'],
   compactHashCheckMs: values['compact-hash-check-time'],

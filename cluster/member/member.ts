@@ -281,7 +281,7 @@ export class Member implements AsyncDisposable {
     return {
       consensus,
       kv: state.keys,
-      compactionDone: (signal) => replica.compactionDone(signal),
+      compactionDone: (signal) => replica.compactor.done(signal),
       auth: state.auth,
       authenticator,
       passwords,

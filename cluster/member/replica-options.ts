@@ -10,17 +10,12 @@ import type { Metrics } from '../metrics.js';
 import type { AccessDeclaration, Member } from '../operations/action.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { Raft } from '../raft/raft.js';
+import type { CompactionPace } from './compactor.js';
 import type { DataDir, MemberIdentity } from './data/folder.js';
 import type { MemberLookup } from './known-members.js';
 import type { MemberState } from './state.js';
 
 // Options and default settings of a replica.
-
-/** Number of changes per compaction slice, and the pause between slices in which other work runs. */
-export interface CompactionPace {
-  readonly changes: number;
-  readonly pauseMs: number;
-}
 
 export interface ReplicaOptions {
   readonly dir: DataDir;
@@ -60,9 +55,6 @@ export interface ReplicaOptions {
   /** Called when the disk has failed or an invariant is broken. The replica has stopped, and the process should end. */
   readonly onFailure: (error: ClusterError) => void;
 }
-
-/** Each compaction slice takes a few milliseconds. */
-export const defaultCompactionPace: CompactionPace = { changes: 500, pauseMs: 20 };
 
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({
   electionMs,

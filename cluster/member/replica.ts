@@ -13,6 +13,7 @@ import { Maintenance } from '../maintenance/index.js';
 import { Metrics } from '../metrics.js';
 import { formatHexId, type MemberId, noMember } from '../numbers.js';
 import { PendingProposals } from '../proposals.js';
+import { Compactor } from './compactor.js';
 import { decodeIdentity } from './data/folder.js';
 import { DataIdStore, newDataId } from './data/ids.js';
 import { DataIdCheck } from './data-id-check.js';
@@ -30,10 +31,8 @@ import { proposeUntilApplied } from './own-proposals.js';
 import { type LearnerReadiness, learnerReadiness } from './peer-pages.js';
 import { memberRemovedError, RemovalDetector } from './removal.js';
 import {
-  type CompactionPace,
   consensusLimits,
   createRaft,
-  defaultCompactionPace,
   driverOptions,
   type ReplicaOptions,
   randomCounterStart,
@@ -52,6 +51,7 @@ export class Replica {
   readonly consensus: RaftConsensus;
   readonly maintenance: Maintenance;
   readonly leaseKeeper: LeaseKeeper;
+  readonly compactor: Compactor;
   /** Resolves once the cluster's initial users and roles are applied here. No client may be served before. */
   readonly bootstrapped: Promise<void>;
   readonly #options: ReplicaOptions;
@@ -60,8 +60,6 @@ export class Replica {
   readonly #driver: Driver;
   readonly #proposals: PendingProposals;
   readonly #isNew: boolean;
-  readonly #compaction: CompactionPace;
-  readonly #cancelCompaction: Cancel;
   #cancelCampaign: Cancel = () => {};
   #halted = false;
   /** Resolves `bootstrapped`; undefined afterwards. */
@@ -81,11 +79,14 @@ export class Replica {
     const { dir, identity, initialMembers, tokens, disk, metrics = new Metrics() } = options;
     const proposals = new PendingProposals(identity.memberId, randomCounterStart(options.random), metrics);
     let replica: Replica | undefined;
+    const onChanged = (): void => {
+      replica?.checkBootstrap();
+      replica?.compactor.wake();
+    };
     const onApplied = ({ proposal, outcome }: ApplyResult) => {
       proposals.settle(proposal, outcome);
-      replica?.checkBootstrap();
+      onChanged();
     };
-    const onReplaced = () => replica?.checkBootstrap();
     const onMembers = () => replica?.membersChanged();
     const deadlines = new LeaseDeadlines(() => options.clock.now());
     const inline = options.inlineState ?? false;
@@ -93,7 +94,8 @@ export class Replica {
       tokens,
       leaseFollower: deadlines,
       onApplied,
-      onReplaced,
+      onReplaced: onChanged,
+      memberId: identity.memberId,
       onMembers,
       metrics,
       inline,
@@ -225,9 +227,11 @@ export class Replica {
       isLeader: () => this.leadership.role === 'leader',
       onEnd: () => this.#failed(memberRemovedError(identity)),
     });
-    const { changes, pauseMs } = options.compaction ?? defaultCompactionPace;
-    this.#compaction = { changes, pauseMs: Math.max(1, pauseMs) };
-    this.#cancelCompaction = clock.every(this.#compaction.pauseMs, () => this.#compactStep());
+    this.compactor = new Compactor(
+      { clock, state, onFailure: (error) => this.#driver.fail(error) },
+      options.compaction,
+    );
+    this.compactor.wake();
   }
 
   get leadership(): Leadership {
@@ -245,17 +249,6 @@ export class Replica {
 
   get pendingProposals(): number {
     return this.#proposals.size;
-  }
-
-  /** Resolves once compacted revisions are removed from the tables. @throws ClusterError cancelled, stopped */
-  async compactionDone(signal: AbortSignal): Promise<void> {
-    while (this.state.keys.compactionPending) {
-      if (this.#halted)
-        throw new ClusterError('stopped', 'this member is stopping; the compaction continues at its next start');
-      if (signal.aborted)
-        throw new ClusterError('cancelled', 'the caller cancelled the request; the compaction continues');
-      await new Promise<void>((resolve) => void this.#options.clock.after(this.#compaction.pauseMs, resolve));
-    }
   }
 
   /** Returns the state file's free space to the file system. @throws ClusterError disk-full, stopped */
@@ -322,18 +315,10 @@ export class Replica {
     this.leaseKeeper.stop(reason);
     this.#halted = true;
     this.#lessor.stop();
-    this.#cancelCompaction();
+    this.compactor.stop();
     this.#cancelCampaign();
     this.#removal.cancel();
     this.#dataIdCheck.stop();
-  }
-
-  #compactStep(): void {
-    try {
-      this.state.compactStep(this.#compaction.changes);
-    } catch (error) {
-      this.#driver.fail(error);
-    }
   }
 
   membersChanged(): void {

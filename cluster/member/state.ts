@@ -11,7 +11,7 @@ import { type LeaseObserver, Leases } from '../lease/index.js';
 import { DowngradeState } from '../members/downgrade.js';
 import { Members } from '../members/members.js';
 import { type LeaseMetrics, Metrics } from '../metrics.js';
-import type { Index } from '../numbers.js';
+import type { Index, MemberId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
 import { Backend, type BackendOptions, type StateView } from '../store/index.js';
@@ -20,6 +20,8 @@ import type { DataDir } from './data/folder.js';
 import { KvProxy } from './keys.js';
 
 interface StateOptions {
+  /** See ApplierOptions.memberId. */
+  readonly memberId?: MemberId;
   readonly tokens: SimpleTokenStore;
   readonly leaseFollower: LeaseObserver;
   readonly metrics?: Metrics;
@@ -81,6 +83,7 @@ export class MemberState implements StateMachine {
     this.alarms = new Alarms(backend.table);
     this.downgrade = new DowngradeState(backend.table);
     this.applier = new Applier({
+      memberId: options.memberId,
       backend: { transact: (index, work) => this.#backend.transact(index, work) },
       kv: this.keys,
       auth: this.auth,

@@ -237,6 +237,8 @@ export class SimulatedHost {
       electionMs: 200,
       snapshotEntries: options.snapshotEntries,
       catchUpEntries: options.catchUpEntries,
+      // Slow, so that entries and faults arrive while a compaction is unfinished.
+      compaction: { changes: 50, pauseMs: 20 },
       disk,
       network,
       clock,

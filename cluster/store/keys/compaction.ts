@@ -5,7 +5,14 @@ import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
 import type { History } from './history.js';
 import type { KeyTree } from './key-tree.js';
-import { type ChangeId, changeIdKey, decodeKeyHead, type RevisionRecord, readChangeId, sameChangeId } from './records.js';
+import {
+  type ChangeId,
+  changeIdKey,
+  decodeKeyHead,
+  type RevisionRecord,
+  readChangeId,
+  sameChangeId,
+} from './records.js';
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');

@@ -1,7 +1,7 @@
-import { isLive } from './records.js';
 import { readUint64, writeUint64 } from '../../bytes.js';
 import type { KeyRange } from '../../operations/kv.js';
 import type { RangeOptions, Table, TableSource } from '../../tables.js';
+import { isLive } from './records.js';
 import {
   type Bounds,
   type Directory,

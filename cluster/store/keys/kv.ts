@@ -26,7 +26,8 @@ import { boundsOf, KeyTree } from './key-tree.js';
 import {
   type ChangeId,
   decodeKeyHead,
-  encodeKeyHead, isLive,
+  encodeKeyHead,
+  isLive,
   type KeyHead,
   type RevisionRecord,
   tombstone,

@@ -145,7 +145,11 @@ export class LayeredTable implements Table {
 }
 
 /** The rows of a range in LMDB. */
-export function* readRows(rows: LmdbTable | undefined, options: RangeOptions, transaction?: Transaction): Iterable<Row> {
+export function* readRows(
+  rows: LmdbTable | undefined,
+  options: RangeOptions,
+  transaction?: Transaction,
+): Iterable<Row> {
   if (rows === undefined || isEmptyRange(options)) return;
   const range = transaction === undefined ? rowRange(options) : { transaction, ...rowRange(options) };
   for (const { key, value } of rows.getRange(range)) yield [key as Uint8Array, value];

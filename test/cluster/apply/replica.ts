@@ -18,6 +18,7 @@ import { Kv, type KvOptions } from '../../../cluster/store/keys/kv.js';
 import { Backend } from '../../../cluster/store/tables/backend.js';
 import { temporaryFolder } from '../../certificates.js';
 
+const self = memberId(7n);
 export const initial = initialMembers([{ name: 'm1', peerUrls: ['http://127.0.0.1:2380'] }], 'test');
 
 /** The state of one member on a real store, fed with entries as a log would. */
@@ -51,7 +52,7 @@ export async function openReplica(t: ExecutionContext, options: KvOptions = {}, 
   backend.transact(backend.appliedIndex, () => members.initialise(initial));
   const alarms = new Alarms(backend.table);
   const downgrade = new DowngradeState(backend.table);
-  const applier = new Applier({ backend, kv, auth, leases, members, alarms, downgrade });
+  const applier = new Applier({ memberId: self, backend, kv, auth, leases, members, alarms, downgrade });
   const apply = (entry: Entry) => applier.apply(entry);
   return {
     backend,
@@ -80,8 +81,8 @@ export const entry = (at: number, kind: EntryKind, data: Uint8Array = new Uint8A
   data,
 });
 
-export function commandEntry(at: number, action: Action, caller?: Caller): Entry {
-  const proposal = { proposer: memberId(7n), sequence: 1000 + at };
+export function commandEntry(at: number, action: Action, caller?: Caller, proposer = self): Entry {
+  const proposal = { proposer, sequence: 1000 + at };
   return entry(at, entryKindOf(action), encodeCommand({ proposal, caller, action }));
 }
 

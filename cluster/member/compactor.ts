@@ -1,0 +1,86 @@
+import type { Cancel, Clock } from '../clock.js';
+import { ClusterError } from '../errors.js';
+
+export interface CompactionPace {
+  /** Per step. */
+  readonly changes: number;
+  /** Before each step. With 0, only the turn budget paces the steps. */
+  readonly pauseMs: number;
+}
+
+/** A step takes about a millisecond. */
+export const defaultCompactionPace: CompactionPace = { changes: 100, pauseMs: 0 };
+
+/** With more uncommitted changes than this, steps are slowed down so that commits keep up. */
+const maxPendingBytes = 8 * 1024 ** 2;
+const backlogPauseMs = 4;
+
+interface CompactorParts {
+  readonly clock: Pick<Clock, 'after' | 'paced'>;
+  readonly state: {
+    readonly keys: { readonly compactionPending: boolean };
+    readonly pendingBytes: number;
+    compactStep(changes: number): void;
+  };
+  onFailure(error: unknown): void;
+}
+
+/** Removes the rows of compacted revisions in steps, with other work in between. */
+export class Compactor {
+  readonly #parts: CompactorParts;
+  readonly #pace: CompactionPace;
+  readonly #afterStep: (() => void)[] = [];
+  #isScheduled = false;
+  #isStopped = false;
+  #cancelPause: Cancel = () => {};
+
+  constructor(parts: CompactorParts, pace = defaultCompactionPace) {
+    this.#parts = parts;
+    this.#pace = pace;
+  }
+
+  /** Call at the start, after a compaction was applied, and after a snapshot was installed. */
+  wake(): void {
+    const { clock, state } = this.#parts;
+    if (this.#isScheduled || this.#isStopped || !state.keys.compactionPending) return;
+    this.#isScheduled = true;
+    const pauseMs = Math.max(this.#pace.pauseMs, state.pendingBytes > maxPendingBytes ? backlogPauseMs : 0);
+    const schedule = (): void => clock.paced(() => this.#step());
+    if (pauseMs === 0) schedule();
+    else this.#cancelPause = clock.after(pauseMs, schedule);
+  }
+
+  /** Resolves once the rows are removed. @throws ClusterError cancelled, stopped */
+  async done(signal: AbortSignal): Promise<void> {
+    while (this.#parts.state.keys.compactionPending) {
+      if (this.#isStopped)
+        throw new ClusterError('stopped', 'this member is stopping; the compaction continues at its next start');
+      if (signal.aborted)
+        throw new ClusterError('cancelled', 'the caller cancelled the request; the compaction continues');
+      await new Promise<void>((resolve) => this.#afterStep.push(resolve));
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelPause();
+    this.#notify();
+  }
+
+  #step(): void {
+    this.#isScheduled = false;
+    if (this.#isStopped) return;
+    try {
+      this.#parts.state.compactStep(this.#pace.changes);
+    } catch (error) {
+      this.stop();
+      this.#parts.onFailure(error);
+    }
+    this.#notify();
+    this.wake();
+  }
+
+  #notify(): void {
+    for (const resolve of this.#afterStep.splice(0)) resolve();
+  }
+}
