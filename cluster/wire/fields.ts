@@ -22,8 +22,14 @@ export function int64ToBigInt(value: ProtoInt64 | null | undefined): bigint {
 export const toMemberId = (value: ProtoInt64 | null | undefined): MemberId =>
   memberId(BigInt.asUintN(64, int64ToBigInt(value)));
 
+/** Splits a bigint without the allocations of `Long.fromBigInt`. */
+const bits = new DataView(new ArrayBuffer(8));
+
 /** protobufjs encodes signed and unsigned fields with the same bits. */
-export const bigIntToLong = (id: bigint): Long => (id === 0n ? Long.UZERO : Long.fromBigInt(id, true));
+export function bigIntToLong(id: bigint): Long {
+  bits.setBigUint64(0, id);
+  return Long.fromBits(bits.getInt32(4), bits.getInt32(0), true);
+}
 
 const noBytes = new Uint8Array();
 export const bytesOrEmpty = (bytes: Uint8Array | null | undefined): Uint8Array => bytes ?? noBytes;

@@ -4,7 +4,8 @@ import { type Revision, revision } from '../../numbers.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { etcdserverpb } from '../../wire/generated/messages.js';
 import { EncodedChunks, type ResponseOf } from '../../wire/method.js';
-import { type Header, keyValueMessage, rangeResponse } from '../../wire/responses.js';
+import { encodeRangeKvs } from '../../wire/range-kvs.js';
+import { type Header, rangeResponse } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import { keyValuesBytes } from '../flow/result-size.js';
 import type { PagedRead } from './paged-read.js';
@@ -13,7 +14,7 @@ import type { RequestRunner } from './request-runner.js';
 type Response = ResponseOf<typeof kvMethods.range>;
 
 /** Target time for reading one page, after which other work runs. */
-export const pageMs = 0.5;
+export const pageMs = 1;
 /** Ends a page whose values are much larger than those before it. */
 export const maxPageBytes = 1024 ** 2;
 /** Also the size of the first page, when the time per key is unknown. */
@@ -79,7 +80,7 @@ export class RangePages implements PagedRange {
     this.#progress.last = page;
     this.#progress.keys += page.kvs.length;
     if (!this.isComplete) {
-      const part = encodeRange({ kvs: page.kvs.map(keyValueMessage) });
+      const part = encodeRangeKvs(page.kvs);
       this.#progress.parts.push(part);
       this.#progress.bytes += part.length;
     }
@@ -122,8 +123,8 @@ export function assembleResponse(
   last: RangeResult,
 ): Response | EncodedChunks {
   if (parts.length === 0) return rangeResponse(last, header) as Response;
-  const end = encodeRange({ kvs: last.kvs.map(keyValueMessage), more: last.more, count: last.count });
-  return new EncodedChunks([encodeRange({ header }), ...parts, end]);
+  const end = encodeRange({ more: last.more, count: last.count });
+  return new EncodedChunks([encodeRange({ header }), ...parts, encodeRangeKvs(last.kvs), end]);
 }
 
 export const encodeRange = (fields: etcdserverpb.RangeResponse.$Properties): Uint8Array =>

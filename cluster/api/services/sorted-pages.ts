@@ -2,16 +2,10 @@ import { strict as assert } from 'node:assert';
 import { nextKeyAfter } from '../../bytes.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { type FoundKey, mergeRuns, needsFullScan } from '../../store/index.js';
-import { type Header, keyValueMessage } from '../../wire/responses.js';
+import { encodeRangeKvs } from '../../wire/range-kvs.js';
+import type { Header } from '../../wire/responses.js';
 import { keyValuesBytes } from '../flow/result-size.js';
-import {
-  assembleResponse,
-  encodeRange,
-  maxPageBytes,
-  type PagedRange,
-  type RangeSource,
-  revisionOf,
-} from './range-pages.js';
+import { assembleResponse, maxPageBytes, type PagedRange, type RangeSource, revisionOf } from './range-pages.js';
 
 /** The most keys that one step scans or loads. */
 const pageKeys = 500;
@@ -84,7 +78,7 @@ export class SortedPages implements PagedRange {
       const kvs = this.#source.state.kv.load(remaining, page, maxPageBytes);
       loaded += kvs.length;
       if (loaded === total) return { header, parts, last: { kind: 'range', kvs, more: total < selected, count } };
-      const part = encodeRange({ kvs: kvs.map(keyValueMessage) });
+      const part = encodeRangeKvs(kvs);
       parts.push(part);
       this.bytes += part.length;
       this.estimatedBytes = scannedBytes + ((this.bytes - scannedBytes) / loaded) * total;
