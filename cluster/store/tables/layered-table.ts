@@ -51,7 +51,7 @@ export class LayeredTable implements Table {
   }
 
   get dirty(): boolean {
-    return this.#top.writes.size > 0;
+    return this.#top.writes.length > 0;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -96,7 +96,7 @@ export class LayeredTable implements Table {
   writeOut(): void {
     const rows = this.#rows;
     assert(rows !== undefined && this.#committing !== undefined);
-    for (const { key, value } of this.#committing.writes.values()) {
+    for (const { key, value } of this.#committing.writes) {
       if (value === null) void rows.remove(key);
       else void rows.put(key, asBuffer(value));
     }

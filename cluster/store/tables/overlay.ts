@@ -17,9 +17,11 @@ export interface Write {
 }
 
 export class Overlay {
-  readonly writes = new Map<string, Write>();
+  /** One for each key, in order of arrival. */
+  readonly writes: Write[] = [];
+  readonly #index = new WriteIndex();
+  /** The writes that had arrived at the last `range`. */
   readonly #sorted: Write[] = [];
-  #unsorted: Write[] = [];
   #minKey: string | undefined;
   #bytes = 0;
 
@@ -30,19 +32,19 @@ export class Overlay {
   get(key: Uint8Array): Write | undefined {
     // Records are appended, so most reads of them end here, without creating a string.
     if (this.#minKey === undefined || compareLatin1(this.#minKey, key) > 0) return undefined;
-    return this.writes.get(keyToLatin1(key));
+    return this.#index.get(keyToLatin1(key));
   }
 
   /** @param existed whether the table contained the key before this write */
   set(key: string, value: Uint8Array | null, existed: boolean): void {
-    const write = this.writes.get(key) ?? this.#add(key, existed);
+    const write = this.#index.get(key) ?? this.#add(key, existed);
     this.#bytes += (value?.length ?? 0) - (write.value?.length ?? 0);
     write.value = value;
   }
 
   /** A new array, in the order of the range. */
   range({ from, to, reverse }: RangeOptions): Write[] {
-    if (this.writes.size === 0) return [];
+    if (this.writes.length === 0) return [];
     this.#sort();
     const low = from === undefined ? 0 : lowerBound(this.#sorted, keyToLatin1(from));
     const high = to === undefined ? this.#sorted.length : lowerBound(this.#sorted, keyToLatin1(to));
@@ -59,13 +61,13 @@ export class Overlay {
 
   /** Adds the contents of the overlay directly above. */
   absorb(newer: Overlay): void {
-    for (const { key, value, existsBelow } of newer.writes.values()) this.set(key, value, existsBelow);
+    for (const { key, value, existsBelow } of newer.writes) this.set(key, value, existsBelow);
   }
 
   #add(key: string, existsBelow: boolean): Write {
     const write: Write = { key, value: null, existsBelow };
-    this.writes.set(key, write);
-    this.#unsorted.push(write);
+    this.writes.push(write);
+    this.#index.add(write);
     this.#bytes += key.length + writeBytes;
     if (this.#minKey === undefined || key < this.#minKey) this.#minKey = key;
     return write;
@@ -73,10 +75,8 @@ export class Overlay {
 
   /** Merges from the back, so that each sorted write moves at most once, and those before the new ones stay. */
   #sort(): void {
-    if (this.#unsorted.length === 0) return;
-    const added = this.#unsorted.sort((a, b) => (a.key < b.key ? -1 : 1));
-    this.#unsorted = [];
     const sorted = this.#sorted;
+    const added = this.writes.slice(sorted.length).sort((a, b) => (a.key < b.key ? -1 : 1));
     let unmoved = sorted.length;
     for (const write of added) sorted.push(write);
     let free = sorted.length;
@@ -84,6 +84,31 @@ export class Overlay {
       const position = lowerBound(sorted, write.key, unmoved);
       while (unmoved > position) sorted[--free] = sorted[--unmoved] as Write;
       sorted[--free] = write;
+    }
+  }
+}
+
+/** A shorter ascending run gives way to a new one. */
+const minRunWrites = 16;
+
+/** Finds writes by key. Records and the keys of a deleted range arrive in order, and appending them is cheaper than hashing. */
+class WriteIndex {
+  readonly #run: Write[] = [];
+  readonly #others = new Map<string, Write>();
+
+  get(key: string): Write | undefined {
+    const found = this.#run.at(lowerBound(this.#run, key));
+    return found?.key === key ? found : this.#others.get(key);
+  }
+
+  add(write: Write): void {
+    const last = this.#run.at(-1);
+    if (last === undefined || last.key < write.key) {
+      this.#run.push(write);
+    } else if (this.#run.length >= minRunWrites) {
+      this.#others.set(write.key, write);
+    } else {
+      for (const earlier of this.#run.splice(0, minRunWrites, write)) this.#others.set(earlier.key, earlier);
     }
   }
 }
