@@ -15,10 +15,12 @@ import { populate } from './populate.js';
 import { type Case, cliffTable } from './report.js';
 import { baseShape, type Dimension, factors, type Shape, scaledShape } from './shape.js';
 
-/** V8 compiles the code for an operation while a member serves its first requests. */
-const warmUpMs = 2000;
+/** V8 compiles the code for an operation while a member serves its first requests; etcd only fills its caches. */
+const warmUpMs = { included: 2000, etcd: 200 };
 const measuredMs = 1000;
 const timeoutMs = 120_000;
+/** The other requests of a failed round may still occupy the members. */
+const recoveryMs = 10_000;
 const sampleMs = 50;
 
 /** Runs at least one round. @returns how many @throws if one fails or times out */
@@ -33,8 +35,13 @@ async function repeat({ run }: Operation, site: Site, ms: number): Promise<numbe
   return rounds;
 }
 
-async function measureOperation({ pids }: Cluster, site: Site, prober: Worker, operation: Operation): Promise<Round> {
-  if (!operation.runsOnce) await repeat(operation, site, warmUpMs);
+async function measureOperation(
+  { pids, engine }: Cluster,
+  site: Site,
+  prober: Worker,
+  operation: Operation,
+): Promise<Round> {
+  if (!operation.runsOnce) await repeat(operation, site, warmUpMs[engine]);
   let peakMegabytes = anonymousMegabytes(pids);
   const sampler = setInterval(() => {
     peakMegabytes = Math.max(peakMegabytes, anonymousMegabytes(pids));
@@ -53,7 +60,7 @@ async function measureOperation({ pids }: Cluster, site: Site, prober: Worker, o
   return { ms, cpuMs, peakMegabytes, putMs: median(latenciesMs), failed };
 }
 
-/** By operation. Ends at the first that fails, because its requests may still occupy the members. */
+/** By operation, without those that fail. */
 async function measureShape(cluster: Cluster, shape: Shape): Promise<Readonly<Record<string, Round>>> {
   const kit = join(cluster.dir, 'users/app');
   const access = { ...cluster.access, cert: join(kit, 'app.crt'), key: join(kit, 'app.key') };
@@ -65,10 +72,14 @@ async function measureShape(cluster: Cluster, shape: Shape): Promise<Readonly<Re
   try {
     await once(prober, 'message');
     await populate(root, shape);
-    for (const [name, operation] of Object.entries(operations))
-      rounds[name] = await withMembers(cluster, () => measureOperation(cluster, site, prober, operation));
-  } catch (error) {
-    say(`${cluster.engine}, after ${Object.keys(rounds).at(-1) ?? 'the start'}: ${error}`);
+    for (const [name, operation] of Object.entries(operations)) {
+      try {
+        rounds[name] = await withMembers(cluster, () => measureOperation(cluster, site, prober, operation));
+      } catch (error) {
+        say(`${cluster.engine}, ${name}: ${error}`);
+        await sleep(recoveryMs);
+      }
+    }
   } finally {
     await prober.terminate();
     for (const session of [root, ...site.sessions]) session.destroy();
@@ -85,7 +96,8 @@ export async function measureCliffs(
     const byEngine = new Map<string, Readonly<Record<string, Round>>>();
     for (const cluster of await beginFresh()) byEngine.set(cluster.engine, await measureShape(cluster, shape));
     return Object.keys(operations).map((name, at) => ({
-      title: `${name}, ${title}`,
+      operation: name,
+      shape: title,
       included: byEngine.get('included')?.[name],
       etcd: byEngine.get('etcd')?.[name],
       smaller: smaller[at]?.included,

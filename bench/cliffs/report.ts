@@ -1,44 +1,68 @@
-import { shown, table } from '../figures.js';
+import { median, shown, table } from '../figures.js';
 import type { Round } from '../section.js';
 
 /** One operation in one shape. An engine that failed has no figures. */
 export interface Case {
-  readonly title: string;
+  readonly operation: string;
+  /** The varied dimension and its value. */
+  readonly shape: string;
   readonly included: Round | undefined;
   readonly etcd: Round | undefined;
   /** The included store, at a tenth of the varied dimension. */
   readonly smaller: Round | undefined;
 }
 
-const worstCount = 20;
-const bestCount = 5;
-
 const columns = {
   ms: 'ms',
   cpuMs: 'CPU ms',
   peakMegabytes: 'peak MB',
   putMs: 'small put ms',
-  failed: 'failed puts',
-  elections: 'elections',
 };
 
 /** A failure counts as infinitely slow. */
 const timeRatio = ({ included, etcd }: Case): number =>
   included?.ms === undefined ? Number.POSITIVE_INFINITY : included.ms / (etcd?.ms ?? Number.POSITIVE_INFINITY);
 
-function rowOf(each: Case): readonly (string | number)[] {
-  const { title, included, etcd, smaller } = each;
+const growthOf = ({ included, smaller }: Case): number =>
+  (included?.ms ?? 0) / (smaller?.ms ?? Number.POSITIVE_INFINITY);
+
+const exceeds = ({ included, etcd }: Case, figure: string, limit = (theirs: number): number => theirs): boolean =>
+  (included?.[figure] ?? 0) > limit(etcd?.[figure] ?? Number.POSITIVE_INFINITY);
+
+const misses: Readonly<Record<string, (each: Case) => boolean>> = {
+  'Failed puts or elections that etcd has not': (each) => exceeds(each, 'failed') || exceeds(each, 'elections'),
+  'More than twelve times the time for ten times the size': (each) => growthOf(each) > 12,
+  "A small put above 10 ms and twice etcd's": (each) => exceeds(each, 'putMs', (ms) => Math.max(10, 2 * ms)),
+  'Failed on etcd': ({ etcd }) => etcd === undefined,
+};
+
+/** @param worst the first of the operation's cases in `sorted` */
+function rowOf(worst: Case, sorted: readonly Case[]): readonly (string | number)[] {
+  const { operation, shape, included, etcd } = worst;
+  const ratios = sorted.filter((each) => each.operation === operation && each.etcd !== undefined).map(timeRatio);
   const pair = (name: string): string =>
     [included, etcd].map((round) => shown(round?.[name] ?? Number.NaN)).join(' / ');
-  const growth = (included?.ms ?? Number.NaN) / (smaller?.ms ?? Number.NaN);
-  return [title, timeRatio(each), growth, ...Object.keys(columns).map(pair)];
+  const behind = ratios.filter((ratio) => ratio > 2).length;
+  return [
+    operation,
+    timeRatio(worst),
+    median(ratios),
+    Math.min(...ratios),
+    behind,
+    shape,
+    ...Object.keys(columns).map(pair),
+  ];
 }
 
-/** The worst ratios first, then the best. */
+/** One row for each operation, the worst ratio first, and the cases that miss another target. */
 export function cliffTable(cases: readonly Case[]): string {
   const sorted = cases.toSorted((a, b) => timeRatio(b) - timeRatio(a));
-  const chosen = sorted.filter((_, at) => at < worstCount || at >= sorted.length - bestCount);
-  const head = ['included / etcd', 'ratio', 'growth', ...Object.values(columns)];
-  const behind = cases.filter((each) => timeRatio(each) > 2).length;
-  return `${table(head, chosen.map(rowOf))}\n\n${behind} of ${cases.length} cases take more than twice etcd's time, or fail.`;
+  const worst = sorted.filter((each) => each === sorted.find(({ operation }) => operation === each.operation));
+  const head = ['included / etcd', 'worst', 'median', 'best', 'above 2', 'worst case', ...Object.values(columns)];
+  const rows = worst.map((each) => rowOf(each, sorted));
+  const lists = Object.entries(misses).map(([title, isMissed]) => {
+    const names = cases.filter(isMissed).map(({ operation, shape }) => `${operation} (${shape})`);
+    return `- ${title}: ${names.join(', ') || 'none'}.`;
+  });
+  return [table(head, rows), '', ...lists].join('\n');
 }
