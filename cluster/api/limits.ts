@@ -39,9 +39,9 @@ export const sessionOptions = (streamsMax: number): ServerOptions & { readonly s
     initialWindowSize: 256 * kibibyte,
     maxHeaderListSize: 64 * kibibyte,
   },
-  // In MB, for responses that the client does not read. Above it new calls are refused, and running ones continue.
-  // Node's default of 10 is less than one large range.
-  maxSessionMemory: 256,
+  // In MB. Above it, Node resets new streams, and ends the connection after 100 of them. It counts an event once for
+  // each watch stream, although they share its memory. So `unreadResponseLimits` apply instead.
+  maxSessionMemory: 4 * maxCallsPerConnection,
   ...resetOptions,
 });
 

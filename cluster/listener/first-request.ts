@@ -39,7 +39,8 @@ export function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: 
     const settle = (): void => {
       clearTimeout(timer);
       socket.off('data', take).off('close', settle).pause();
-      if (kept.length > 0 && !isAnswered) socket.destroy();
+      if (kept.length > 0 && !isAnswered)
+        socket.destroy(new Error('the client did not acknowledge the HTTP/2 settings'));
       else if (!socket.destroyed) socket.unshift(Buffer.concat([...kept, unread]));
       const isInvalid = first !== undefined && !socket.destroyed && hasInvalidAuthority(first);
       resolve(isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualFrameBytesMax) : socket);

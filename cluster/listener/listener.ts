@@ -245,6 +245,7 @@ export class Listener {
   async #sniff(socket: Socket): Promise<void> {
     const version = await detectHttpVersion(socket, this.#limits.handshakeMs);
     if (version === undefined) {
+      if (!socket.destroyed) this.#logClosed(remoteHostPort(socket), 'the client sent no request in time');
       socket.destroy();
       return;
     }
@@ -255,6 +256,8 @@ export class Listener {
     this.#pending.delete(hostPortOf(socket));
     if (version === 'h2') void this.#serveHttp2(socket);
     else {
+      const remote = remoteHostPort(socket);
+      socket.once('error', (error) => this.#logError(remote, error));
       this.#http1.emit('connection', socket);
       socket.resume();
     }
@@ -264,12 +267,22 @@ export class Listener {
     const { serveHttp2, settings } = this.#options;
     let transport: Duplex = socket;
     if (settings !== undefined) {
+      const remote = remoteHostPort(socket);
       this.#unused.add(socket.setKeepAlive(true, keepAliveMs));
       transport = await awaitFirstRequest(socket, settings, this.#limits.handshakeMs);
       this.#unused.delete(socket);
+      if (socket.errored) this.#logError(remote, socket.errored);
     }
     if (serveHttp2 === undefined || socket.destroyed) socket.destroy();
     else serveHttp2(socket, transport);
+  }
+
+  #logError(remote: string, error: Error): void {
+    if (!isHangUp(error)) this.#logClosed(remote, error.message);
+  }
+
+  #logClosed(remote: string, reason: string): void {
+    this.#log.warn('closed a connection', { 'remote-addr': remote, url: this.#address.text, reason }, reason);
   }
 
   #failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {

@@ -27,6 +27,19 @@ function stopSending(stream: ServerHttp2Stream): void {
   stream.close(constants.NGHTTP2_NO_ERROR);
 }
 
+/** How long a client has to finish or cancel a request that was refused early. */
+const discardMs = 1000;
+
+/**
+ * Resets the stream only if the client does not end it. nghttp2 counts the data that is in flight during a reset as
+ * misbehaviour, and terminates the connection after 1000 such frames.
+ */
+function discardRequest(stream: ServerHttp2Stream): void {
+  if (stream.readableEnded || stream.destroyed) return;
+  const timer = setTimeout(stopSending, discardMs, stream);
+  stream.once('close', () => clearTimeout(timer)).resume();
+}
+
 const expired: Status = { code: grpcCodes.DEADLINE_EXCEEDED, text: 'Deadline exceeded' };
 const invalidTimeout = (text: string): Status => ({
   code: grpcCodes.INTERNAL,
@@ -97,7 +110,7 @@ export class GrpcCall extends ServerCall {
     const trailers = { ...(status === undefined ? okTrailers : trailersOf(status)), ...extra };
     if (!stream.headersSent) {
       stream.respond({ ...responseHeaders, ...trailers }, withoutMore);
-      stopSending(stream);
+      discardRequest(stream);
       return;
     }
     stream.on('wantTrailers', () => {

@@ -8,6 +8,7 @@ import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinish
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { cancellationLimit, canRaiseResetLimit, connectionWindowBytes } from '../limits.js';
+import { TerminationDetector } from './termination.js';
 
 /** A long-running call that the server can abort. */
 interface LastingCall {
@@ -31,6 +32,7 @@ export class Connection {
   readonly #lasting = new Map<LastingCall, MethodKind>();
   readonly #log: RateLimitedLog;
   readonly #cancellations: TokenBucket;
+  readonly #termination: TerminationDetector;
   #atWork = 0;
   #certificate: ClientCertificate | undefined;
   #certificateKnown = false;
@@ -48,6 +50,7 @@ export class Connection {
     this.#cancellations = new TokenBucket(cancellationRate);
     this.#session = session;
     this.#socket = socket;
+    this.#termination = new TerminationDetector(session, socket);
     this.received = received.share();
     this.remote = remoteHostPort(socket);
     this.unread = held.forConnection(this.remote, () => this.destroy());
@@ -117,6 +120,12 @@ export class Connection {
       this.destroy();
     }, withinMs);
     this.#session.ping(() => clearTimeout(timer));
+  }
+
+  closeIfTerminated(): void {
+    if (!this.#termination.check()) return;
+    this.#logClosed('the client violated the HTTP/2 protocol or one of its limits');
+    this.destroy();
   }
 
   /** Accepts no more calls, and closes after the last one. */

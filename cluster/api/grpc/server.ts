@@ -71,6 +71,8 @@ const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stoppin
 const noLeader = toGrpcStatus(new ClusterError('no-leader', 'there is no leader'));
 
 const usualKeepalive = { intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
+/** Connections are checked for terminated sessions once per keepalive timeout, but not more often than this. */
+const minCheckMs = 1000;
 /** The longest delay that Node's timers support. */
 const timerMsMax = 2 ** 31 - 1;
 
@@ -100,6 +102,7 @@ export class GrpcServer {
   readonly #received: UnfinishedRequests;
   readonly #stopping = new AbortController();
   readonly #leaderLoss: NodeJS.Timeout;
+  readonly #terminationChecks: NodeJS.Timeout;
   #gateway: Promise<Gateway> | undefined;
   #accepted: Socket | undefined;
   #pinging: NodeJS.Timeout | undefined;
@@ -136,6 +139,10 @@ export class GrpcServer {
     const { intervalMs, timeoutMs } = options.keepalive ?? usualKeepalive;
     if (intervalMs > 0)
       this.#pinging = setInterval(() => this.#ping(timeoutMs), Math.min(intervalMs, timerMsMax)).unref();
+    const checkMs = Math.max(minCheckMs, Math.min(timeoutMs, usualKeepalive.timeoutMs));
+    this.#terminationChecks = setInterval(() => {
+      for (const connection of this.#connections) connection.closeIfTerminated();
+    }, checkMs).unref();
     this.#server.on('session', (session) => this.#admit(session, this.#accepted ?? session.socket));
   }
 
@@ -156,6 +163,7 @@ export class GrpcServer {
   async close(graceMs = 1000): Promise<void> {
     this.#stopping.abort();
     clearInterval(this.#pinging);
+    clearInterval(this.#terminationChecks);
     clearInterval(this.#leaderLoss);
     (await this.#gateway)?.close(stopped);
     if (this.#connections.size === 0) return;
@@ -235,7 +243,7 @@ export class GrpcServer {
     const messages: Buffer[] = [];
     const reader = new FrameReader(this.#messageBytesMax, (message) => messages.push(message));
     const part = new PartialRequest(connection.received);
-    stream.on('data', (chunk: Buffer) => {
+    const onData = (chunk: Buffer): void => {
       if (call.over) return;
       try {
         reader.push(chunk);
@@ -244,15 +252,18 @@ export class GrpcServer {
       } catch (error) {
         call.end(framingErrorStatus(error, this.#messageBytesMax));
       }
-    });
-    stream.on('end', () => {
+      // Frees the received part while the rest is discarded.
+      if (call.over) stream.off('data', onData).off('end', onEnd);
+    };
+    const onEnd = (): void => {
       if (call.over) return;
       const [message] = messages;
       if (message === undefined) call.end(reader.isInside ? truncatedRequestStatus : noMessage);
       else if (connection.atWork >= maxCallsPerConnection) refuseMore(call);
       else if (kind === 'unary') connection.work(serve(message, call));
       else connection.workLong(call, kind, serve(message, call));
-    });
+    };
+    stream.on('data', onData).on('end', onEnd);
   }
 }
 

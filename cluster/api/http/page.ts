@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { ClusterError } from '../../errors.js';
 
 // The parts of requests and responses that the HTTP handlers use, common to node:http and node:http2.
 
@@ -53,7 +54,13 @@ export class BodyTimer {
   start(): void {
     // For a request that has ended, no event would stop the timer.
     if (this.#request.complete || this.#request.destroyed) return;
-    this.#timer ??= setTimeout(() => this.#request.destroy(), this.#ms).unref();
+    this.#timer ??= setTimeout(() => this.#expire(), this.#ms).unref();
+  }
+
+  #expire(): void {
+    // Over HTTP/2, `socket` stands for the stream, which destroying the request would leave open.
+    this.#request.socket.destroy(new ClusterError('timeout', 'the client did not send its request body in time'));
+    this.#request.destroy();
   }
 
   stop(): void {

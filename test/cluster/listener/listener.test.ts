@@ -222,7 +222,7 @@ test('GHSA-6vch-q96h-7gc3: a client that connects without a handshake is disconn
   t.deepEqual(logger.warnings(), ['rejected connection on client endpoint: it did not finish the handshake in time']);
   const plain = await listenOn(t, undefined, { handshakeMs: 100 });
   await closed(plain.port);
-  t.deepEqual(plain.logger.warnings(), []);
+  t.deepEqual(plain.logger.warnings(), ['closed a connection: the client sent no request in time']);
 });
 
 judge('openssl').test('openssl s_client cannot renegotiate TLS 1.2', async (t) => {

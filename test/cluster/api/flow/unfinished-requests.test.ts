@@ -8,6 +8,7 @@ import { eventually } from '../../../eventually.js';
 import { callFrames, opening, rawConnection } from '../../../raw-http2.js';
 import { startFront, type TestFront } from '../http/front.js';
 import { ask, framed, openSession, statusText } from '../raw-calls.js';
+import { connectTo } from './calls.js';
 
 const { put } = kvMethods;
 const putOf = (bytes: number): Buffer =>
@@ -107,4 +108,13 @@ test('a JSON stream stays open after its first message, however long nothing fol
   await front.client().put('k', 'v');
   await eventually('the event comes', () => heard.includes('"value":"dg=="'));
   t.false(socket.destroyed);
+});
+
+test('an unfinished request body over HTTP/2 ends its stream after some time', async (t) => {
+  t.timeout(10_000);
+  const session = connectTo(t, await startFront(t, { bodyMs: 100 }));
+  const stream = session.request({ ':method': 'POST', ':path': '/v3/kv/put' });
+  stream.write('{');
+  await once(stream, 'error');
+  t.false(session.destroyed);
 });
