@@ -1,0 +1,189 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/services.js';
+import { callFrames, frame, opening } from '../../raw-http2.js';
+import { type Client, encode, type Outcome, outcomeOf } from '../client.js';
+import type { LimitCase } from '../limit-case.js';
+import { atOnce, inBatches, kibibyte, sendAndWait, times } from '../loads.js';
+import type { Scene } from '../scene.js';
+
+const frequentChecks = ['--grpc-keepalive-timeout=1s'];
+const unknownMethod = { ...kvMethods.put, path: '/etcdserverpb.KV/Unknown' };
+const empty = Buffer.of();
+const cancelCode = Buffer.of(0, 0, 0, 8);
+const streamId = (n: number): number => 2 * n + 1;
+const startCall = (n: number): Buffer => callFrames(streamId(n), kvMethods.range.path, empty, false);
+const cancelledCall = (n: number): Buffer => Buffer.concat([startCall(n), frame('reset', 0, streamId(n), cancelCode)]);
+const manyHeaders = (count: number, bytes = 1): Record<string, string> =>
+  Object.fromEntries(times(count, (n) => [`x-${n}`, 'a'.repeat(bytes)]));
+
+/** For what no HTTP/2 library sends. */
+const sendFrames = ({ openSocket }: Scene, frames: readonly Buffer[]): Promise<Outcome> =>
+  sendAndWait(openSocket(), Buffer.concat([opening('largest'), ...frames]), 15_000);
+
+/** Like `KeepAliveOnce` of etcd's Go client. */
+async function renewOnce(client: Client): Promise<Outcome> {
+  if (!client.isOpen) return 'closed';
+  const cancel = new AbortController();
+  const stream = client.open(leaseMethods.leaseKeepAlive, {}, cancel.signal);
+  stream.once('data', () => cancel.abort()).write(encode(leaseMethods.leaseKeepAlive, {}));
+  await new Promise((resolve) => stream.once('close', resolve));
+  return cancel.signal.aborted ? 'OK' : 'closed';
+}
+
+/** Returns when the whole request is sent, which is later than its refusal. */
+async function sendRefusedRequest(client: Client): Promise<Outcome> {
+  if (!client.isOpen) return 'closed';
+  const stream = client.send(unknownMethod, { value: Buffer.alloc(64 * kibibyte) }).resume();
+  const outcome = outcomeOf(stream);
+  await new Promise((resolve) => stream.once('close', resolve));
+  return outcome;
+}
+
+async function cancelCalls({ client }: Scene, count: number): Promise<Outcome> {
+  for (let sent = 0; sent < count && client.isOpen; sent += 100) {
+    const streams = times(100, () => client.open(watchMethods.watch));
+    await client.get('k');
+    for (const stream of streams) stream.destroy(new Error('cancelled'));
+    await nextTurn();
+  }
+  return client.get('k');
+}
+
+export const cancellationCases: readonly LimitCase[] = [
+  {
+    subject: 'cancelled calls per connection',
+    variant: 'ignoring GOAWAY, with a running call',
+    limit: 10_000,
+    flags: frequentChecks,
+    cross: (scene, count) => sendFrames(scene, [startCall(0), ...times(count, (n) => cancelledCall(n + 1))]),
+    // Older versions of nghttp2 ignore the further streams, and let the call continue.
+    refusal: /^closed$|^still open$/,
+    log: /closed a connection/,
+  },
+  {
+    subject: 'cancelled calls per connection',
+    variant: 'in batches',
+    limit: 10_000,
+    cross: cancelCalls,
+    refusal: /^closed$/,
+    log: /the client cancels too many calls/,
+  },
+  {
+    subject: 'cancelled calls per connection',
+    variant: 'ignoring GOAWAY',
+    limit: 10_000,
+    cross: (scene, count) => sendFrames(scene, times(count, cancelledCall)),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+];
+
+export const http2Cases: readonly LimitCase[] = [
+  {
+    subject: 'cancelled calls per connection',
+    variant: 'after their response',
+    limit: 10_000,
+    cross: ({ client }, count) => inBatches(count, 100, () => renewOnce(client)),
+  },
+  {
+    subject: 'concurrent gRPC calls per connection',
+    limit: 4096,
+    cross: ({ client }, count) => atOnce(count, () => client.put('k')),
+  },
+  {
+    subject: 'request headers over HTTP/2',
+    variant: 'size',
+    limit: 64 * kibibyte,
+    cross: ({ client }, bytes) => client.get('k', manyHeaders(64, bytes / 64)),
+    refusal: /^reset with code 11$|^closed$/,
+  },
+  {
+    subject: 'request headers over HTTP/2',
+    variant: 'fields',
+    limit: 128,
+    cross: ({ client }, count) => client.get('k', manyHeaders(count)),
+    refusal: /^reset with code 11$/,
+  },
+  {
+    subject: 'invalid frames',
+    variant: 'data of calls that were refused early',
+    limit: 1000,
+    flags: frequentChecks,
+    cross: ({ client }, count) => inBatches(count, 50, () => sendRefusedRequest(client)),
+    refusal: /^UNIMPLEMENTED/,
+  },
+  {
+    subject: 'rejected streams',
+    variant: 'too many header fields',
+    limit: 100,
+    flags: frequentChecks,
+    cross: ({ client }, count) => inBatches(count, 10, () => client.get('k', manyHeaders(200))),
+    refusal: /^reset with code 11$/,
+  },
+  {
+    subject: 'rejected streams',
+    limit: 1000,
+    flags: [...frequentChecks, '--max-concurrent-streams=10'],
+    cross: (scene, count) => sendFrames(scene, times(count, startCall)),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+  {
+    subject: 'unacknowledged pings and settings',
+    variant: 'pings',
+    limit: 1000,
+    cross: (scene, count) =>
+      sendFrames(
+        scene,
+        times(count, () => frame('ping', 0, 0, Buffer.alloc(8))),
+      ),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+  {
+    subject: 'unacknowledged pings and settings',
+    variant: 'settings',
+    limit: 1000,
+    cross: (scene, count) =>
+      sendFrames(
+        scene,
+        times(count, () => frame('settings', 0, 0, empty)),
+      ),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+  {
+    subject: "the member's outstanding pings",
+    limit: 10,
+    flags: ['--grpc-keepalive-interval=50ms', '--grpc-keepalive-timeout=5s'],
+    factors: [10],
+    cross: (scene) => sendFrames(scene, []),
+    refusal: /^closed$/,
+    log: /did not acknowledge a keepalive ping/,
+  },
+  {
+    subject: 'entries of a SETTINGS frame',
+    flags: frequentChecks,
+    limit: 32,
+    cross: (scene, count) => sendFrames(scene, [frame('settings', 0, 0, Buffer.alloc(6 * count))]),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+  {
+    subject: 'frame size',
+    flags: frequentChecks,
+    limit: 16 * kibibyte,
+    cross: (scene, bytes) => sendFrames(scene, [startCall(0), frame('data', 0, streamId(0), Buffer.alloc(bytes))]),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+  {
+    subject: 'invalid frames',
+    flags: frequentChecks,
+    limit: 1000,
+    cross: (scene, count) =>
+      sendFrames(scene, [startCall(0), ...times(count, () => frame('data', 0, streamId(0), empty))]),
+    refusal: /^closed$/,
+    log: /closed a connection/,
+  },
+];

@@ -1,0 +1,4 @@
+import { consensusCases } from './cases/consensus.js';
+import { testLimits } from './limit-case.js';
+
+testLimits(consensusCases);

@@ -1,0 +1,4 @@
+import { requestCases } from './cases/requests.js';
+import { testLimits } from './limit-case.js';
+
+testLimits(requestCases);
