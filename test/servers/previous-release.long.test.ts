@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
+import { version } from '../../wizard/version.js';
 import { memberFiles } from '../../wizard/workspace/layout.js';
 import { releasedMain } from '../interop/released.js';
 import { main } from '../wizard/cli/commands/quorate.js';
@@ -30,7 +31,16 @@ async function bootSite(t: ExecutionContext, engine: string) {
   await writeFile(join(machine.disk, 'root/etcd'), await readFile('/usr/bin/etcd'), { mode: 0o755 });
   const quorate = (words: string): Promise<string> => machine.run(`quorate ${words} 2>&1`);
   const runTimer = () => machine.run('systemctl start quorate-upkeep-demo.service');
-  return { booted, hosts, machine, dir, quorate, runTimer };
+  await cp('/usr/bin/etcdctl', join(machine.disk, 'root/etcdctl'));
+  const onboard = async (name: string): Promise<void> => {
+    const { link, code } = JSON.parse(await machine.run(`quorate invite ${name} --role writer --yes --json`));
+    await machine.run(`CODE='${code}' quorate join '${link}' --code-env CODE --out ${name}`);
+  };
+  const putAs = (name: string): Promise<string> =>
+    machine.run(
+      `./etcdctl --endpoints ${h1.address}:2379 --cacert ${name}/ca.crt --cert ${name}/${name}.crt --key ${name}/${name}.key put /app/${name} 1 || echo rejected`,
+    );
+  return { booted, hosts, machine, dir, quorate, runTimer, onboard, putAs };
 }
 
 for (const engine of engineNames)
@@ -78,7 +88,7 @@ for (const engine of engineNames)
 for (const engine of engineNames)
   onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades under load: ${engine}`, async (t) => {
     t.timeout(900_000);
-    const { booted, hosts, machine, dir, quorate: ann, runTimer } = await bootSite(t, engine);
+    const { booted, hosts, machine, dir, quorate: ann, runTimer, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     const admins = [];
     for (const name of ['ann', 'bob']) {
@@ -90,15 +100,6 @@ for (const engine of engineNames)
       join(dir, 'quorate.yaml'),
       `admins: [${admins.join(', ')}]\nupkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\n`,
     );
-    await cp('/usr/bin/etcdctl', join(machine.disk, 'root/etcdctl'));
-    const onboard = async (name: string): Promise<void> => {
-      const { link, code } = JSON.parse(await machine.run(`quorate invite ${name} --role writer --yes --json`));
-      await machine.run(`CODE='${code}' quorate join '${link}' --code-env CODE --out ${name}`);
-    };
-    const putAs = (name: string): Promise<string> =>
-      machine.run(
-        `./etcdctl --endpoints ${h1.address}:2379 --cacert ${name}/ca.crt --cert ${name}/${name}.crt --key ${name}/${name}.key put /app/${name} 1 || echo rejected`,
-      );
     const runAllTimers = async (): Promise<void> => {
       for (const host of hosts.servers) await host.run('systemctl start quorate-upkeep');
       await runTimer();
@@ -150,4 +151,41 @@ for (const engine of engineNames)
     t.deepEqual(await Promise.all(['stayer', 'newcomer', 'leaver'].map(putAs)), ['OK\n', 'OK\n', 'rejected\n']);
     t.regex(await bob('access history'), /^leaver +writer +([\d-]+ \d\d:\d\d +){2}/m, 'the role has an end');
     await bob('doctor');
+  });
+
+for (const engine of engineNames)
+  onServers.serial(`0.3.0 with users upgrades under load: ${engine}`, async (t) => {
+    t.timeout(900_000);
+    const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
+    const [h1] = hosts.servers;
+    await appendFile(
+      join(dir, 'quorate.yaml'),
+      `upkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\n`,
+    );
+    const programOf = (host: Server, unit: string): Promise<string> =>
+      host.run(`readlink /proc/$(systemctl show --value -p MainPID ${unit})/exe`);
+
+    await install(t, booted, machine, await releasedMain('0.3.0'));
+    await quorate(engine === 'etcd' ? 'deploy --yes --etcd etcd' : 'deploy --yes');
+    await onboard('invited');
+    for (const name of ['added', 'removed']) {
+      await quorate(`user add ${name} --role writer --yes`);
+      await machine.run(`cp -r quorate/users/${name} .`);
+    }
+    await quorate('user remove removed --yes');
+    t.regex(await programOf(h1, 'quorate-portal'), /\/0\.3\.0-/);
+
+    await install(t, booted, machine, main);
+    await underLoad(t, hosts, dir, async () => {
+      await quorate('status');
+      t.regex(await quorate('apply --live --yes'), /demo matches its plan/);
+      await quorate('user renew invited');
+      await onboard('newcomer');
+    });
+
+    const programs = [await programOf(h1, 'quorate-portal')];
+    if (engine === 'included') for (const host of hosts.servers) programs.push(await programOf(host, 'quorate'));
+    for (const program of programs) t.true(program.includes(`/${version()}-`), program);
+    for (const name of ['invited', 'added', 'newcomer']) t.is(await putAs(name), 'OK\n', name);
+    t.is(await putAs('removed'), 'rejected\n');
   });
