@@ -243,10 +243,36 @@ WantedBy=timers.target
 interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
   /** The prefix of the unit names. */
   readonly prefix: string;
+  readonly isSandboxed: boolean;
 }
 
-/** The units, by file name, that maintain the store on a member's host. Without a sandbox: the plan's command may need any file. */
-export const hostUpkeepUnits = ({ prefix, cluster, command }: HostUpkeepUnits): Readonly<Record<string, string>> => ({
+/** The file system stays writable, because the backups may go to any folder. */
+const hostUpkeepSandbox = `CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER
+NoNewPrivileges=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectControlGroups=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM
+`;
+
+/** The units, by file name, that maintain the store on a member's host. */
+export const hostUpkeepUnits = ({
+  prefix,
+  cluster,
+  command,
+  isSandboxed,
+}: HostUpkeepUnits): Readonly<Record<string, string>> => ({
   [`${prefix}-upkeep.service`]: `[Unit]
 Description=Backups, compaction and defragmentation of ${escapeUnitValue(cluster)}
 Wants=network-online.target
@@ -261,7 +287,7 @@ Nice=10
 UMask=0077
 KillSignal=SIGINT
 TimeoutStartSec=1d
-`,
+${isSandboxed ? hostUpkeepSandbox : ''}`,
   [`${prefix}-upkeep.timer`]: `[Unit]
 Description=Hourly upkeep of ${escapeUnitValue(cluster)}
 

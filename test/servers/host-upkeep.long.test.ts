@@ -105,3 +105,33 @@ upkeep: { onHosts: true }
   await done('apply');
   t.regex((await quorate('access', 'history', '--events')).stdout, /ann +end date +role root expired/);
 });
+
+onServers.test("the hosts' upkeep saves backups in a sandbox, which a backup command does not get", async (t) => {
+  t.timeout(300_000);
+  const booted = await bootServers(t, 1);
+  const [host] = booted.servers;
+  const { dir, done } = await adminIn(t, booted);
+  const backUpWith = async (backups: string): Promise<void> => {
+    const plan = `version: 1
+cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig} } }
+members: [{ name: m1, host: ${host.address} }]
+upkeep: { onHosts: true, backups: { ${backups} } }
+`;
+    await writeFile(join(dir, 'quorate.yaml'), plan);
+    await done('deploy', '--yes', ...programOf('included'));
+    await host.run('systemctl start quorate-upkeep.service');
+  };
+  await host.run('install -d -o admin -m 2700 /home/admin/backups /var/lib/prometheus/node-exporter');
+
+  await backUpWith('hostFolder: /home/admin/backups');
+  t.regex(await host.run('ls /home/admin/backups'), /^demo-.*\.db$/m);
+  t.is(await host.run('ls /var/lib/prometheus/node-exporter'), 'quorate-host.prom\n');
+  const rating = await host.run('systemd-analyze security quorate-upkeep.service | tail -n 1');
+  t.log(rating);
+  t.regex(rating, / OK /);
+
+  await done('kv', 'del', '/quorate/upkeep/', '--prefix', '--yes');
+  await host.run('rm -r /var/lib/quorate-upkeep');
+  await backUpWith("command: 'mount -t tmpfs share /mnt && sudo -u admin tee /mnt/{name} >/dev/null'");
+  t.regex(await host.run('ls /mnt'), /^demo-.*\.db$/m);
+});

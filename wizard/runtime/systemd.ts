@@ -73,7 +73,13 @@ export function systemdRuntime(plan: Plan): Runtime {
         files: [...Object.values(certificates), ...(engine.readsInitialAccess ? [access] : [])],
       }),
       ...(hasHostUpkeep(plan) &&
-        hostUpkeepUnits({ prefix, cluster: plan.cluster.name, command: [quorate, 'upkeep', '--dir', etc] })),
+        hostUpkeepUnits({
+          prefix,
+          cluster: plan.cluster.name,
+          command: [quorate, 'upkeep', '--dir', etc],
+          // The plan's command may need any privilege, for example to mount a share.
+          isSandboxed: plan.upkeep?.backups?.command === undefined,
+        })),
     };
     return Object.entries(texts).map(([file, content]) => ({
       path: join(memberTree(member.name), unitFolder, file),
