@@ -60,6 +60,8 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   t.regex(diagnosis, /certificate of patroni \(.*certs\/patroni\.crt\) expires/);
   t.notRegex(diagnosis, /peer|http:\/\/localhost|cert revoke by-name/);
   t.regex(await run(2, 'cert', 'renew', '--check'), /patroni/);
+  t.regex(await run(0, 'status'), /certificate of patroni .* expires/);
+  t.regex(await run(1, 'upkeep'), /certificate of patroni .* expires/);
   ca.issue('patroni');
   await run(0, 'cert', 'renew', '--check');
 
