@@ -125,8 +125,23 @@ export class Clients {
   }
 
   endKitsOfOldCa(): void {
-    const kits = this.#superseded.filter((kit) => this.#ofOldCa.has(kit));
-    this.#superseded = this.#superseded.filter((kit) => !this.#ofOldCa.has(kit));
+    this.#endWithCa(this.#superseded.filter((kit) => this.#ofOldCa.has(kit)));
+  }
+
+  /** Their users wait for another kit. */
+  withdrawKitsOfNewCa(): Kit[] {
+    const kits = [...this.current.values()].filter((kit) => !this.#ofOldCa.has(kit));
+    for (const { user } of kits) this.current.delete(user);
+    this.#superseded.push(...kits);
+    return kits;
+  }
+
+  endKitsOfNewCa(): void {
+    this.#endWithCa(this.#superseded.filter((kit) => !this.#ofOldCa.has(kit)));
+  }
+
+  #endWithCa(kits: readonly Kit[]): void {
+    this.#superseded = this.#superseded.filter((kit) => !kits.includes(kit));
     this.ended.push(...kits.map((kit) => ({ ...kit, endedWith: 'ca' as const })));
   }
 }

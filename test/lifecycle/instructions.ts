@@ -24,6 +24,10 @@ export const usersToInvite = (output: string): readonly string[] =>
 /** SSO users who have to sign in again. */
 export const usersToSignIn = (output: string): string[] => names(/have to sign in again: (\w+(?:, \w+)*)/g, output);
 
+/** The certificates that prevent the cancellation of a CA rotation. */
+export const serialsToRevoke = (output: string): string[] =>
+  /quorate cert revoke (.*) --reason superseded/.exec(output)?.[1]?.split(' ') ?? [];
+
 const commandNames = commands.map(({ name }) => name).toSorted((a, b) => b.length - a.length);
 const operands: readonly string[] = [...memberNames, ...userNames];
 const isArgument = (word: string): boolean => /^(--[a-z]|\/|\d+\.\d+\.)/.test(word) || operands.includes(word);

@@ -80,3 +80,8 @@ for (const engine of ['included', 'etcd'])
     `${engine}: a leaked password stays replaced after a restore`,
     `${engine} 1: add-user cy writer password; save; revoke cy key-compromise kill@6; restore; renew cy; prune-user cy`,
   );
+replay(
+  'local',
+  'users who were added, invited or removed during a rotation stay so when it is cancelled',
+  'etcd 1 portal: rotate company; add-user cy writer; remove-user ann; cancel-rotation kill@20; restore; rotate; finish',
+);

@@ -13,8 +13,9 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         replace-device bob; leave cy; prune-user ann; restore; request ann writer; take-name ann add; request-role ann`,
     },
     {
-      title: 'changes of mind during a recovery',
-      text: 'included 3: grant ann reader kill@2; restore recover kill@3; abandon-recovery m1 backup; expire; other-cluster same-name',
+      title: 'changes of mind during a recovery and a CA rotation',
+      text: `included 3: grant ann reader kill@2; restore recover kill@3; abandon-recovery m1 backup; expire; other-cluster same-name;
+        rotate; cancel-rotation kill@12`,
     },
     {
       title: 'an upgrade, followed by membership changes',

@@ -1,5 +1,6 @@
 import { CompanyPki } from '../../company-pki.js';
-import { usersWhere, withUser } from '../model.js';
+import { serialsToRevoke } from '../instructions.js';
+import { hasCommands, usersWhere, withUser } from '../model.js';
 import { Violation } from '../violation.js';
 import { combine, type Operation, when } from './operation.js';
 
@@ -88,6 +89,26 @@ export const certificateOperations = {
         ['cert', 'rotate-ca', ...supplied, ...(args.includes('new-keys') ? ['--new-keys'] : []), '--yes'],
         2,
       );
+    },
+  },
+
+  /** Users have kits of the new CA by now, and are without access until they get another. */
+  'cancel-rotation': {
+    weight: 3,
+    duringOutage: 'may-wait',
+    hasDowntime: true,
+    choices: (model) => when(model.rotation === 'begun' && hasCommands(model)),
+    next: (model) => ({ ...model, rotation: 'none', copy: 'old' }),
+    async run(world) {
+      const { operator, clients } = world;
+      const cancel = ['cert', 'rotate-ca', '--cancel'];
+      const withdrawn = clients.withdrawKitsOfNewCa();
+      const dependents = serialsToRevoke((await operator.run(cancel)).stderr);
+      if (dependents.length > 0)
+        await operator.complete(['cert', 'revoke', ...dependents, '--reason', 'superseded', '--yes']);
+      await operator.complete([...cancel, '--yes']);
+      clients.endKitsOfNewCa();
+      for (const { user, invited } of withdrawn) await (invited ? world.enrol(user) : clients.receiveKit(user));
     },
   },
 
