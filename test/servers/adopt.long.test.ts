@@ -77,7 +77,7 @@ async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<Set
   return { ...owner, etcdctl };
 }
 
-onServers.test('an etcd that was set up by hand is taken over under load, with its data and settings', async (t) => {
+onServers.serial('an etcd that was set up by hand is taken over under load, with its data and settings', async (t) => {
   t.timeout(300_000);
   const booted = await bootServers(t, 3);
   const { servers } = booted;
@@ -101,7 +101,7 @@ onServers.test('an etcd that was set up by hand is taken over under load, with i
   ]);
 });
 
-onServers.test('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
+onServers.serial('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
   t.timeout(300_000);
   const booted = await bootServers(t, 3);
   const { dir, quorate, etcdctl } = await setUpByHand(t, booted);
@@ -124,7 +124,7 @@ onServers.test('a take-over that is killed at any time goes on when deploy is ty
   t.is((await quorate('cert', 'verify', '--live')).code, 0);
 });
 
-onServers.test('a take-over during which a host loses power goes on once it is back', async (t) => {
+onServers.serial('a take-over during which a host loses power goes on once it is back', async (t) => {
   t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const [, h2] = booted.servers;

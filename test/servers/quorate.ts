@@ -87,9 +87,9 @@ export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine
     );
   };
   const done = async (...args: readonly string[]): Promise<string> => {
-    const { code, stderr } = await quorate(...args);
+    const { code, stdout, stderr } = await quorate(...args);
     // 2: something is left for a person, as after the first part of a rotation.
-    t.is(code, args[1] === 'rotate-ca' && !args.includes('--finish') ? 2 : 0, `${args.join(' ')}: ${stderr}`);
+    t.is(code, args[1] === 'rotate-ca' && !args.includes('--finish') ? 2 : 0, `${args.join(' ')}: ${stderr}${stdout}`);
     return stderr;
   };
   return { dir, quorate, done };
