@@ -94,9 +94,10 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await reply('Run it');
   await reply('.*[Pp]assphrase');
   await reply('Roles have no effect');
-  await choose(pane, 'patroni .* would be locked out', 'root');
-  await choose(pane, 'server .* would be locked out', 'no user');
-  await pane.shows(/keeps access: patroni.*\n.*would be locked out: server/);
+  await choose(pane, 'patroni .* would be locked out', 'a new role');
+  await reply('Key prefix', '/a');
+  await reply('server .* belongs to a member');
+  await pane.shows(/keeps access: patroni.*, as patroni\S*\n.*would be locked out: server/);
   await reply('Enable auth', 'y');
   await reply('Give a new user access');
   await reply('User name');

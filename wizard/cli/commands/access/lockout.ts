@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { readText } from '#pki';
+import { type LedgerEntry, readText } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { readAccess } from '../../../access/live.js';
 import { toUsersAndRoles } from '../../../access/users-and-roles.js';
@@ -10,7 +10,8 @@ import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { clientRoles, distinctClients, readClientCertificates } from '../../../operations/adopt/clients.js';
 import { addUsers, createPlanEditOptions } from '../../../operations/users/add.js';
-import { clientUrl, type Plan, rootUserAndRole } from '../../../plan/plan.js';
+import { proposeRole } from '../../../operations/users/own-role.js';
+import { clientUrl, type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { servesKubernetes, withRootClient } from '../../../store/client.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
@@ -18,10 +19,11 @@ import { adminFiles } from '../../../workspace/admin-files.js';
 import { isAdopted, type KnownClient, recordClients, recordedClients } from '../../../workspace/adoption.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import { kitFiles } from '../../../workspace/layout.js';
-import { roleQuestion } from '../../questions/access-tasks.js';
-import { chooseOne, confirmChange } from '../../questions/ask.js';
+import { confirmChange } from '../../questions/ask.js';
+import { askForClientRole, type NewRoleChoice } from '../../questions/role-choice.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
 
 /** The command that disables auth again. */
 export function disableAuthHint({ members }: Plan, dir: string): string {
@@ -48,32 +50,42 @@ async function knownClients(
   return clients;
 }
 
-/** Not a valid name of a role. */
-const noUser = { value: 'no user', label: 'no user', description: 'it is locked out once auth is enabled' };
+const ledgerEntriesOf = (context: Context, { name }: KnownClient): Promise<LedgerEntry[]> =>
+  withDirLedger(context, (ledger) => [...ledger.select({ now: context.now(), subject: name })]);
+
+function isOfMember(entries: readonly LedgerEntry[]): boolean {
+  const found = entries.filter(({ foundAt }) => foundAt !== undefined);
+  return found.length > 0 && found.every(({ profile }) => profile === 'server');
+}
+
+async function giveRole(context: Context, name: string, chosen: string | NewRoleChoice): Promise<void> {
+  const plan = await readPlan(context);
+  const newRole = typeof chosen === 'string' ? undefined : await proposeRole(context, plan, name, [chosen]);
+  const role = newRole?.name ?? String(chosen);
+  if (!usersOf(plan).some((user) => user.name === name)) {
+    await addUsers(createPlanEditOptions(context), [{ name, roles: [role], password: false }], newRole);
+    return;
+  }
+  if (typeof chosen !== 'string') await context.run(['role', 'add', role, `--${chosen.access}=${chosen.prefix}`]);
+  await context.run(['user', 'grant', name, role]);
+}
 
 /** Asks for a role for each known client that enabling auth would lock out, and adds those users. */
 export async function offerClientUsers(context: Context, plan: Plan, given: Options<'bootstrap'>): Promise<void> {
-  const { dir, signal, now } = context;
+  const { dir, signal } = context;
   if (!(await isAdopted(dir)) || (await needsCaImport(plan, dir))) return;
   const live = await withRootClient(plan, dir, async (client) =>
     (await client.auth.status({ signal })).enabled ? undefined : readAccess(client, signal),
   );
   if (live === undefined) return;
-  const isRevoked = (subject: string): Promise<boolean> =>
-    withDirLedger(context, (ledger) => {
-      const entries = [...ledger.select({ now: now(), subject })];
-      return entries.length > 0 && entries.every(({ revocation }) => revocation !== undefined);
-    });
   const declared = toUsersAndRoles(plan.access);
   for (const client of await knownClients(context, plan, given)) {
-    const { name, file } = client;
+    const entries = await ledgerEntriesOf(context, client);
+    const isRevoked = entries.length > 0 && entries.every(({ revocation }) => revocation !== undefined);
     const hasRole = clientRoles(client, live, declared).length > 0;
-    if (hasRole || userNameRule(name) !== undefined || (await isRevoked(name))) continue;
-    const question = `${name} (${quoteIfNeeded(file)}) would be locked out. Role for its user`;
-    const role = await chooseOne(question, [...roleQuestion(plan).choices, noUser]);
-    if (role === noUser.value) continue;
-    if (declared.users.has(name)) await context.run(['user', 'grant', name, role]);
-    else await addUsers(createPlanEditOptions(context), [{ name, roles: [role], password: false }]);
+    if (hasRole || isRevoked || userNameRule(client.name) !== undefined) continue;
+    const chosen = await askForClientRole(await readPlan(context), { ...client, isMember: isOfMember(entries) });
+    if (chosen !== undefined) await giveRole(context, client.name, chosen);
   }
 }
 
