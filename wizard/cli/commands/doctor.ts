@@ -29,6 +29,7 @@ import {
   parseEndpointsOption,
   resolveConnectionOptions,
   type StoreHandle,
+  withEndpointUrls,
 } from './store-connection.js';
 
 /** `quorate doctor`: exit code 1 for errors, 2 for warnings only. */
@@ -65,10 +66,9 @@ export async function withAllEndpoints<Result>(
   work: (store: StoreHandle) => Promise<Result>,
 ): Promise<Result> {
   const { terminal } = context;
-  const [options, others] = [
-    await resolveConnectionOptions(context, given),
-    await discoverOtherEndpoints(context, given),
-  ];
+  const withUrls = withEndpointUrls(given);
+  const options = await resolveConnectionOptions(context, withUrls);
+  const others = await discoverOtherEndpoints(context, withUrls);
   if (others.length > 0) terminal.say(`also checking the other members of the cluster: ${others.join(', ')}`);
   return withStore(context, { ...options, endpoints: [...parseEndpointsOption(options), ...others] }, work);
 }

@@ -111,6 +111,17 @@ export const parseEndpointsOption = ({ endpoints }: ConnectionOptions): string[]
     .map((text) => text.trim())
     .filter((text) => text !== '');
 
+/** Spells out the scheme and port with which `openStore` connects to `HOST` or `HOST:PORT`. */
+export function withEndpointUrls(given: ConnectionOptions): ConnectionOptions {
+  if (given.endpoints === undefined) return given;
+  const scheme = given.cacert || given.key ? 'https' : 'http';
+  const toUrl = (text: string): string => `${scheme}://${text}${/:\d+\/?$/.test(text) ? '' : ':2379'}`;
+  return {
+    ...given,
+    endpoints: parseEndpointsOption(given).map((text) => (text.includes('://') ? text : toUrl(text))),
+  };
+}
+
 async function signIn(
   client: EtcdClient,
   { environment, signal }: Pick<Context, 'environment' | 'signal'>,

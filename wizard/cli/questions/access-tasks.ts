@@ -7,7 +7,14 @@ import { rolePresets } from '../../plan/presets.js';
 import { expiryRule, parseDuration } from '../../plan/until.js';
 import { rootExistsFinding } from './answers.js';
 import { type Answers, type ChoiceQuestion, type Question, textAnswer } from './question.js';
-import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask, validatePlanEdit } from './task.js';
+import {
+  checkPathExists,
+  createChoiceQuestion,
+  createTextQuestion,
+  type MenuTask,
+  pathAnswer,
+  validatePlanEdit,
+} from './task.js';
 
 // The wizard's tasks for users and roles.
 
@@ -49,7 +56,7 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     description: 'adds a user who generated their own key with quorate user request',
     questions: [createTextQuestion('file', 'Request file', '', checkPathExists), roleQuestion(plan)],
     confirmation: 'by the command',
-    command: ({ file, role }) => ['user', 'approve', String(file), '--role', String(role)],
+    command: (answers) => ['user', 'approve', pathAnswer(answers, 'file'), '--role', String(answers.role)],
   };
   const removal: MenuTask = {
     id: 'remove-user',

@@ -15,11 +15,10 @@ const caQuestion = (): Question =>
     ['import', "your company's", `needs its key; without that, quit and run ${command('cert ca-request')}`],
   ]);
 
-const checkFile = (path: string): Finding | undefined => checkPathExists(expandHome(path));
-const checkOptionalFile = (path: string): Finding | undefined => (path === '' ? undefined : checkFile(path));
+const checkOptionalFile = (path: string): Finding | undefined => (path === '' ? undefined : checkPathExists(path));
 
 const fileQuestions: readonly Question[] = [
-  createTextQuestion('caCertificate', 'CA certificate (a PEM or PKCS#12 file)', '', checkFile),
+  createTextQuestion('caCertificate', 'CA certificate (a PEM or PKCS#12 file)', '', checkPathExists),
   createTextQuestion('caKey', 'CA key (a file; Enter for PKCS#12)', '', checkOptionalFile),
   createTextQuestion('caRoot', 'Root certificate above it (a file; Enter for none)', '', checkOptionalFile),
 ];

@@ -5,7 +5,7 @@ import type { Plan } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { prefixQuestion, roleQuestion } from './access-tasks.js';
 import { type Answers, textAnswer } from './question.js';
-import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask } from './task.js';
+import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask, pathAnswer } from './task.js';
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 
@@ -44,7 +44,7 @@ const adoption: MenuTask = {
     '--endpoints',
     ...wordsOf(textAnswer(answers, 'endpoints')),
     ...Object.keys(tlsFiles).flatMap((id) =>
-      answers[id] && !isUnneeded(id, answers) ? [`--${id}`, textAnswer(answers, id)] : [],
+      answers[id] && !isUnneeded(id, answers) ? [`--${id}`, pathAnswer(answers, id)] : [],
     ),
   ],
 };

@@ -4,8 +4,8 @@ import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { escapeInvisible, quoteValue } from '../../text/shown.js';
-import { catchAsFinding } from './answers.js';
-import type { Answers, ChoiceQuestion, Question, TextQuestion } from './question.js';
+import { catchAsFinding, expandHome } from './answers.js';
+import { type Answers, type ChoiceQuestion, type Question, type TextQuestion, textAnswer } from './question.js';
 
 // Building blocks for the wizard's menu tasks.
 
@@ -72,12 +72,15 @@ function pathFinding(path: string): Finding | undefined {
   return invisibleFinding(path);
 }
 
+/** No shell has expanded the `~` in an answer. */
+export const pathAnswer = (answers: Answers, id: string): string => expandHome(textAnswer(answers, id));
+
 export const checkPathExists = (path: string): Finding | undefined =>
-  pathFinding(path) ?? (existsSync(path) ? undefined : { what: `${quoteValue(path)} does not exist` });
+  pathFinding(path) ?? (existsSync(expandHome(path)) ? undefined : { what: `${quoteValue(path)} does not exist` });
 
 export const checkPathAbsent = (path: string): Finding | undefined =>
   pathFinding(path) ??
-  (existsSync(path) ? { what: `${quoteValue(path)} already exists`, hint: 'name a new file' } : undefined);
+  (existsSync(expandHome(path)) ? { what: `${quoteValue(path)} already exists`, hint: 'name a new file' } : undefined);
 
 /** Why the plan would be refused with an addition to its text. */
 export const validatePlanEdit = (plan: Plan, added: (text: string) => string): Finding | undefined =>

@@ -14,6 +14,7 @@ import {
   createChoiceQuestion,
   createTextQuestion,
   type MenuTask,
+  pathAnswer,
   validatePlanEdit,
 } from './task.js';
 
@@ -121,7 +122,7 @@ const backup: MenuTask = {
   description: "a backup of the whole store, which etcd's tools can read as well",
   questions: [createTextQuestion('file', 'File', 'backup.db', checkPathAbsent)],
   confirmation: 'here',
-  command: (answers) => ['snapshot', 'save', textAnswer(answers, 'file')],
+  command: (answers) => ['snapshot', 'save', pathAnswer(answers, 'file')],
 };
 
 const restoration: MenuTask = {
@@ -130,7 +131,7 @@ const restoration: MenuTask = {
   description: 'replaces the data of all members, after a confirmation',
   questions: [createTextQuestion('file', 'Snapshot file', '', checkPathExists)],
   confirmation: 'here',
-  command: (answers) => ['snapshot', 'restore', textAnswer(answers, 'file')],
+  command: (answers) => ['snapshot', 'restore', pathAnswer(answers, 'file')],
 };
 
 export const recovery: MenuTask = {

@@ -13,14 +13,16 @@ export async function detectExternalManager(
   const issuers = members.map(({ served }) => served?.issuer ?? '');
   // k3s and RKE2.
   if (issuers.some((name) => name.startsWith('etcd-server-ca@'))) return {};
-  // kubespray and many tutorials use this name too, but give their members no certificate with their own name and localhost.
-  const hasKubeadmNames = members.every(
-    ({ name, served }) => served?.commonName === name && served.names.some(({ value }) => value === 'localhost'),
-  );
+  const allCertify = (address: string): boolean =>
+    members.every(({ served }) => served?.names.some(({ value }) => value === address));
+  // kubespray and many tutorials use the same name for the CA.
+  const hasKubeadmNames = allCertify('localhost') && members.every(({ name, served }) => served?.commonName === name);
   if (!issuers.every((name) => name === 'etcd-ca') || !hasKubeadmNames) return undefined;
   const pki = dirname(dirname(resolve(caFile)));
   const isOnHost =
     resolve(caFile) === join(pki, 'etcd/ca.crt') && (await pathExists(join(pki, '../manifests/etcd.yaml')));
+  // kubeadm adds the IPv6 loopback address, which tutorials rarely do.
+  if (!isOnHost && !allCertify('::1')) return undefined;
   const { data } = kubeadmSchema.safeParse(isOnHost ? { pki, manifests: join(pki, '../manifests') } : {});
   return { kubeadm: data ?? kubeadmSchema.parse({}) };
 }

@@ -30,7 +30,10 @@ const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
 export function externalRuntime(plan: Plan): Runtime {
   const { kubeadm } = plan.cluster;
   const crl = join(pkiFolder, authorityFiles.crlDer);
-  const { layout, driver } = unmanagedRuntime(plan, `use ${otherTool}`);
+  // `adopt` can only guess the tool, from the members' certificates.
+  const planEdit = `set cluster.run to systemd${kubeadm ? ' and delete cluster.kubeadm' : ''}`;
+  const hint = `use ${otherTool}. To take over members that run as etcd.service, ${planEdit} in the plan`;
+  const { layout, driver } = unmanagedRuntime(plan, hint);
   return {
     layout: {
       ...layout,

@@ -44,7 +44,9 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
       lines: [...forKubernetes, [command('deploy'), ...deployOptions.map(quoteShellIfNeeded)].join(' ')],
     };
   },
-  adoption: () => [],
+  adoption: () => [
+    `to take over the members, set your SSH login as cluster.ssh.user in the plan, then: ${command('deploy')}`,
+  ],
   installLine({ name, host }, dir) {
     // The folders of a member's tree do not have the name of the instance.
     if (layout.suffix !== '') return command('deploy', name, '--script', '.');

@@ -24,13 +24,13 @@ const ownNames = 'DNS:node1,DNS:localhost,IP:127.0.0.1';
 const freeUrls = async (): Promise<string[]> => (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
 
 /** One etcd with kubeadm's layout. @param isK3s peers have a CA of their own, and the member's certificate has k3s's name */
-async function startMember(t: ExecutionContext, isK3s: boolean) {
+async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames) {
   const folder = await temporaryFolder(t);
   const [pki, peerCa] = [join(folder, 'pki/etcd'), join(folder, 'peer-ca')];
   await Promise.all([pki, peerCa, join(folder, 'manifests')].map((each) => mkdir(each, { recursive: true })));
   await writeFile(join(folder, 'manifests/etcd.yaml'), '');
   const name = isK3s ? 'etcd-server' : 'node1';
-  await opensslFiles(pki, { [name]: ownNames, health: 'DNS:health', api: 'DNS:api' });
+  await opensslFiles(pki, { [name]: names, health: 'DNS:health', api: 'DNS:api' });
   if (isK3s) await opensslFiles(peerCa, { [name]: ownNames });
   for (const end of ['crt', 'key']) {
     await copyFile(join(isK3s ? peerCa : pki, `${name}.${end}`), join(pki, `peer.${end}`));
@@ -256,3 +256,15 @@ judges.test('adopt says how to renew expired certificates', async (t) => {
   await rename(dir, `${dir}.old`);
   t.regex((await run(adopt)).stderr, /has expired\nhint: .*kubeadm certs renew/);
 });
+
+for (const [tool, names, runtime] of [
+  ['a tutorial', ownNames, 'systemd'],
+  ['kubeadm', `${ownNames},IP:::1`, 'external'],
+] as const)
+  judges.test(`away from its host, a member with a CA named etcd-ca is recognised: ${tool}`, async (t) => {
+    const { pki, dir, run, adopt } = await startMember(t, false, names);
+    await rename(join(pki, '../../manifests'), join(pki, '../../elsewhere'));
+    await run(adopt);
+    t.regex(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), new RegExp(`run: ${runtime}`));
+    if (runtime === 'external') t.regex((await run('deploy')).stderr, /set cluster\.run to systemd/);
+  });

@@ -50,7 +50,8 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   ca.revoke('former', 'crl.pem');
   const connection = ['--endpoints', endpoint, ...ca.options('patroni')];
   t.regex(await run(1, 'doctor', ...connection), /next: enabling auth locks out every client without a user/);
-  await run(2, 'adopt', ...connection);
+  const withoutScheme = connection.map((word) => word.replace('https://', ''));
+  t.notRegex(await run(2, 'adopt', ...withoutScheme), /without TLS|metrics are not available/);
   const imported = await run(0, 'cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
   t.regex(imported, /recorded 4 existing certificates.*\nimported 1 revocation from .*crl\.pem/);
   await run(0, 'apply');
@@ -81,23 +82,27 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
 
 test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existing client keeps access", async (t) => {
   const { home, ca, endpoint, put, dir } = await startTutorialEtcd(t);
-  const pane = openPane(t, `cd ${ca.folder}; ${process.execPath} ${main} --dir ${dir}`, { rows: 150, columns: 220 });
+  const pane = openPane(t, `cd ${ca.folder}; HOME=${home} ${process.execPath} ${main} --dir ${dir}`, {
+    rows: 150,
+    columns: 220,
+  });
   const reply = async (question: string, text = ''): Promise<void> => {
     await pane.shows(new RegExp(`^\\? ${question}`, 'm'));
     if (text === '') pane.press('Enter');
     else answer(pane, text);
   };
   await choose(pane, 'Where', 'it exists already');
-  await reply('Endpoint', endpoint);
-  await reply('CA certificate', 'ca.crt');
+  await reply('Endpoint', endpoint.replace('https://', ''));
+  await reply('CA certificate', '~/certs/ca.crt');
   await reply('Key of the CA', 'ca.key');
   await reply('Run it');
   await reply('.*[Pp]assphrase');
+  await pane.shows(/to take over the members, set your SSH login/);
   await reply('Roles have no effect');
   await choose(pane, 'patroni .* would be locked out', 'a new role');
   await reply('Key prefix', '/a');
   await reply('server .* belongs to a member');
-  await pane.shows(/keeps access: patroni.*, as patroni\S*\n.*would be locked out: server/);
+  await pane.shows(/keeps access: patroni.*, as patroni\S*\n.*a client would be locked out with: server/);
   await reply('Enable auth', 'y');
   await reply('Give a new user access');
   await reply('User name');

@@ -53,6 +53,9 @@ async function knownClients(
 const ledgerEntriesOf = (context: Context, { name }: KnownClient): Promise<LedgerEntry[]> =>
   withDirLedger(context, (ledger) => [...ledger.select({ now: context.now(), subject: name })]);
 
+const areRevoked = (entries: readonly LedgerEntry[]): boolean =>
+  entries.length > 0 && entries.every(({ revocation }) => revocation !== undefined);
+
 function isOfMember(entries: readonly LedgerEntry[]): boolean {
   const found = entries.filter(({ foundAt }) => foundAt !== undefined);
   return found.length > 0 && found.every(({ profile }) => profile === 'server');
@@ -81,9 +84,8 @@ export async function offerClientUsers(context: Context, plan: Plan, given: Opti
   const declared = toUsersAndRoles(plan.access);
   for (const client of await knownClients(context, plan, given)) {
     const entries = await ledgerEntriesOf(context, client);
-    const isRevoked = entries.length > 0 && entries.every(({ revocation }) => revocation !== undefined);
     const hasRole = clientRoles(client, live, declared).length > 0;
-    if (hasRole || isRevoked || userNameRule(client.name) !== undefined) continue;
+    if (hasRole || areRevoked(entries) || userNameRule(client.name) !== undefined) continue;
     const chosen = await askForClientRole(await readPlan(context), { ...client, isMember: isOfMember(entries) });
     if (chosen !== undefined) await giveRole(context, client.name, chosen);
   }
@@ -104,10 +106,14 @@ export async function confirmLockout(
   const clients = await knownClients(context, plan, given);
   const [live, declared] = [await readAccess(client, signal), toUsersAndRoles(plan.access)];
   terminal.say('with auth enabled, a client needs a user with the common name of its certificate, and a role');
+  const hasLedger = !(await needsCaImport(plan, context.dir));
   for (const each of clients) {
+    const entries = hasLedger ? await ledgerEntriesOf(context, each) : [];
     const roles = clientRoles(each, live, declared).map(quoteIfNeeded);
     const who = `${quoteIfNeeded(each.name) || '(no common name)'} (${quoteIfNeeded(each.file)})`;
     if (roles.length > 0) terminal.say(`keeps access: ${who}, as ${roles.join(', ')}`);
+    else if (areRevoked(entries)) terminal.say(`is revoked, and gets no access: ${who}`);
+    else if (isOfMember(entries)) terminal.say(`members need no user, but a client would be locked out with: ${who}`);
     else terminal.warn(`would be locked out: ${who}`);
   }
   terminal.say(`there may be other clients; to check their certificates: ${command('bootstrap --clients PATH…')}`);
