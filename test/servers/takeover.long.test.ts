@@ -1,9 +1,12 @@
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { quoteShell } from '#templates';
 import { findInPath } from '../../wizard/system/find-in-path.js';
 import { temporaryFolder } from '../certificates.js';
 import { OpensslCa } from '../openssl-ca.js';
+import { main } from '../wizard/cli/commands/quorate.js';
+import { openPane } from '../wizard/cli/commands/tmux.js';
 import { eventually } from './node.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import type { Server } from './servers.js';
@@ -12,7 +15,7 @@ import { refused, stateOf } from './site.js';
 import type { TakeoverCase } from './takeover-cases.js';
 import { clients, quickStartUnit, secondAddress, takeoverCases, unitPath } from './takeover-cases.js';
 
-const { serial } = onServersWith('etcdctl', 'openssl', 'curl');
+const { serial } = onServersWith('etcdctl', 'openssl', 'curl', 'tmux');
 
 /** Starts the cluster, adopts it, and imports its CA. The CRL is only on the hosts. */
 async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<TakeoverCase, 'count' | 'files'>) {
@@ -46,7 +49,7 @@ async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<Takeov
   t.is(adopted.code, 2, adopted.stderr);
   await admin.done('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
   await admin.done('apply');
-  return { admin, first, readPlan: () => readFile(join(admin.dir, 'quorate.yaml'), 'utf8') };
+  return { admin, booted, first, readPlan: () => readFile(join(admin.dir, 'quorate.yaml'), 'utf8') };
 }
 
 async function workingClients(server: Server): Promise<string[]> {
@@ -110,10 +113,24 @@ serial('an unreadable unit or CRL, or a restriction that would be lost, stops th
 });
 
 serial('after a takeover, a rotation names the adopted clients, and their certificates can be revoked', async (t) => {
-  const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  const { admin, booted, first } = await adoptOnServers(t, {
+    count: 1,
+    files: () => ({ [unitPath]: quickStartUnit('') }),
+  });
   await admin.done('deploy', '--yes');
-  await admin.done('cert', 'revoke', 'revoked', '--yes');
-  await admin.done('cert', 'rotate-ca', '--yes');
+  await admin.done('user', 'add', 'revoked', '--role', 'root', '--yes');
+  const revoke = booted.admin(process.execPath, main, 'cert', 'revoke', 'revoked', '--dir', admin.dir);
+  const pane = openPane(t, revoke.flat().map(quoteShell).join(' '));
+  for (const question of [/Revoke these 2 certificates\?/, /Update the hosts/]) {
+    await pane.shows(question);
+    pane.press('y', 'Enter');
+  }
+  await pane.shows(/restart the members now/);
+  t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
+  pane.press('n', 'Enter');
+  await pane.shows(/ended with 0/);
+
+  t.regex(await admin.done('cert', 'rotate-ca', '--yes'), /adopted certificates needs a kit: .*app/);
   const { lockedOut } = JSON.parse((await admin.quorate('cert', 'rotate-ca', '--status', '--json')).stdout);
   t.deepEqual(lockedOut.map(({ name }: { name: string }) => name).sort(), ['admin', 'app', 'server']);
   const cancelled = await admin.quorate('cert', 'rotate-ca', '--cancel', '--yes');

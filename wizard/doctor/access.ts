@@ -126,7 +126,8 @@ export function userCertificateFindings(
 
 function certificateFix(user: string, planned: readonly string[]): string {
   if (user === rootUserAndRole) return command('apply');
-  if (planned.includes(user)) return command('cert renew', user, '--new-key');
+  if (planned.includes(user))
+    return `${command('cert renew', user, '--new-key')}; or, if its access is to end: ${command('user remove', user)}`;
   if (isUncertifiable(user)) return `etcdctl user delete ${quoteShellPrintable(user)}`;
   return `${command('user add', user, '--role', 'ROLE')}; or etcdctl user delete ${quoteShellIfNeeded(user)}`;
 }

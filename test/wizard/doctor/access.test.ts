@@ -20,5 +20,5 @@ for (const name of names)
 test('a user of the plan without a certificate gets another one, and is not added or deleted', (t) => {
   const live = { roles: new Map(), users: new Map([['app', []]]) };
   const [found] = userCertificateFindings(live, { select: noCertificates }, defaultPlan, new Date());
-  t.is(found?.hint, 'quorate cert renew app --new-key');
+  t.is(found?.hint, 'quorate cert renew app --new-key; or, if its access is to end: quorate user remove app');
 });

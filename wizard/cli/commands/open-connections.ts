@@ -7,6 +7,7 @@ import {
 import type { EndedCredentials } from '../../operations/credentials/end.js';
 import { type Credential, isOpenConnection } from '../../operations/credentials/list.js';
 import { reportWhatStillWorks } from '../../operations/credentials/report.js';
+import { uploadCertificates } from '../../operations/deliveries/certificates.js';
 import type { Plan } from '../../plan/plan.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import { confirm } from '../questions/ask.js';
@@ -31,8 +32,17 @@ export async function offerToCloseConnections(
   const open = await observeOpenConnections(context, plan, users);
   if (open === undefined && users !== undefined) terminal.warnOnce(unobservedConnectionsWarning);
   if (open === undefined || open.length === 0) return false;
+  const warn = async (): Promise<void> => {
+    for (const warning of await openConnectionWarnings(plan, dir, open)) terminal.warnOnce(warning);
+  };
   const workspace = openWorkspace(context, plan);
   if (terminal.interactive && yes !== true && (await workspace.runtime.driver.isManaged(dir))) {
+    // Until the hosts have the revocation list, they also accept new connections.
+    if (open.some(({ kind }) => kind === 'connections'))
+      await uploadCertificates(context, plan).catch(async (error: unknown) => {
+        await warn();
+        throw error;
+      });
     for (const what of describeOpenConnections(open).values()) terminal.say(what);
     const how = plan.members.length < 3 ? 'which interrupts all clients briefly' : 'one at a time';
     if ((await confirm(`To close them, restart the members now, ${how}?`)) && (await closeConnections(workspace))) {
@@ -40,7 +50,7 @@ export async function offerToCloseConnections(
       return true;
     }
   }
-  for (const warning of await openConnectionWarnings(plan, dir, open)) terminal.warnOnce(warning);
+  await warn();
   return false;
 }
 

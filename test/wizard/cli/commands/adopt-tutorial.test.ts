@@ -101,8 +101,9 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await reply('Roles have no effect');
   await choose(pane, 'patroni .* would be locked out', 'a new role');
   await reply('Key prefix', '/a');
+  await pane.shows(/a new kit is in users\/patroni/);
   await reply('server .* belongs to a member');
-  await pane.shows(/keeps access: patroni.*, as patroni\S*\n.*a client would be locked out with: server/);
+  await pane.shows(/keeps access: patroni.*, as patroni\S*\n.*would be locked out: server .*members need no user/);
   await reply('Enable auth', 'y');
   await reply('Give a new user access');
   await reply('User name');

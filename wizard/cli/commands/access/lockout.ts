@@ -18,7 +18,7 @@ import { quoteIfNeeded } from '../../../text/shown.js';
 import { adminFiles } from '../../../workspace/admin-files.js';
 import { isAdopted, type KnownClient, recordClients, recordedClients } from '../../../workspace/adoption.js';
 import { withDirLedger } from '../../../workspace/authority.js';
-import { kitFiles } from '../../../workspace/layout.js';
+import { kitFiles, kitFolder } from '../../../workspace/layout.js';
 import { confirmChange } from '../../questions/ask.js';
 import { askForClientRole, type NewRoleChoice } from '../../questions/role-choice.js';
 import type { Context } from '../command.js';
@@ -67,6 +67,7 @@ async function giveRole(context: Context, name: string, chosen: string | NewRole
   const role = newRole?.name ?? String(chosen);
   if (!usersOf(plan).some((user) => user.name === name)) {
     await addUsers(createPlanEditOptions(context), [{ name, roles: [role], password: false }], newRole);
+    context.say(`added the user ${name}: its certificate keeps working, and a new kit is in ${kitFolder(name)}`);
     return;
   }
   if (typeof chosen !== 'string') await context.run(['role', 'add', role, `--${chosen.access}=${chosen.prefix}`]);
@@ -113,7 +114,8 @@ export async function confirmLockout(
     const who = `${quoteIfNeeded(each.name) || '(no common name)'} (${quoteIfNeeded(each.file)})`;
     if (roles.length > 0) terminal.say(`keeps access: ${who}, as ${roles.join(', ')}`);
     else if (areRevoked(entries)) terminal.say(`is revoked, and gets no access: ${who}`);
-    else if (isOfMember(entries)) terminal.say(`members need no user, but a client would be locked out with: ${who}`);
+    else if (isOfMember(entries))
+      terminal.warn(`would be locked out: ${who}, if a client uses it; members need no user`);
     else terminal.warn(`would be locked out: ${who}`);
   }
   terminal.say(`there may be other clients; to check their certificates: ${command('bootstrap --clients PATH…')}`);

@@ -33,11 +33,13 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
   const held = await readManagedCertificates(plan, dir, now());
   const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
   const users = kitUsersOf(plan).filter(({ name }) => !revoked.has(name));
+  const unreplaced = await findUnreplacedCertificates(plan, dir, now());
+  const adopted = new Set(unreplaced.filter(({ foundAt }) => foundAt !== undefined).map(ledgerEntryName));
   const others = [
     ...new Set(
-      (await findUnreplacedCertificates(plan, dir, now())).map(
-        (entry) => `${entry.profile} ${quoteIfNeeded(ledgerEntryName(entry))}`,
-      ),
+      unreplaced
+        .filter(({ foundAt }) => foundAt === undefined)
+        .map((entry) => `${entry.profile} ${quoteIfNeeded(ledgerEntryName(entry))}`),
     ),
   ];
   const reissue = `issue these certificates again if they are still used (${command('cert renew')} does it for those in issued/)`;
@@ -59,6 +61,10 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
     ...labelledNamesLine('these certificates are revoked, and were not replaced', [...revoked]),
     ...(newKeys ? newKeyLines(plan, held) : await kitRenewalHints(plan, dir, 'the new CA')),
     ...(await kubernetesSteps(plan, dir)),
+    ...labelledNamesLine(
+      'any client that still uses one of these adopted certificates needs a kit',
+      [...adopted].map(quoteIfNeeded),
+    ),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
   ];
 }
