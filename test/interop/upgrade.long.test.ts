@@ -1,4 +1,5 @@
 import test from 'ava';
 import { rollingUpgrade } from './rolling-upgrade.js';
 
-test(rollingUpgrade, '0.2.0', '0.2.0');
+test.serial(rollingUpgrade, '0.2.0', '0.2.0');
+test.serial(rollingUpgrade, '0.3.0', '0.3.0');
