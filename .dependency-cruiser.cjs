@@ -25,6 +25,7 @@ const layersByFolder = {
       'errors',
       'address',
       'bytes',
+      'varints',
       'operations',
       'consensus',
       'tables',
