@@ -49,7 +49,7 @@ for (const engine of engineNames)
       t.true(recovery.includes(onHost.name), recovery);
       t.is(await app('get', '/app/recent'), '/app/recent\nkept');
       t.false(existsSync(join(dir, 'run/fetched')));
-      t.regex(await done('status'), /last good backup: none since the restore/);
+      t.regex((await quorate('status')).stdout, /last good backup: none since the restore/);
 
       await host.run(`mount -o remount,size=450m ${data}`);
       t.regex(await done('recover'), /m1: only [\d.]+ MB are free/);
