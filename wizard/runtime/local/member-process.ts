@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { completeStoreHint } from '../../errors/hints.js';
+import { command, completeStoreHint } from '../../errors/hints.js';
 import { runFolder } from '../../workspace/layout.js';
 import { chownTree, foreignOwner } from '../../workspace/ownership.js';
 import {
@@ -61,7 +61,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
 
 /** For a member that printed no hint of its own. */
 const remedyFor = (reason: ExitReason): string | undefined =>
-  reason.isTail !== true && meansLostData(reason) ? 'its data is unusable: quorate recover' : hostRemedy(reason);
+  reason.isTail !== true && meansLostData(reason) ? `its data is unusable: ${command('recover')}` : hostRemedy(reason);
 
 function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: number): Promise<WizardError> {
   return new Promise((resolve) => {
