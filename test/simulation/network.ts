@@ -61,6 +61,7 @@ export class SimulatedNetwork {
   readonly #cut = new Set<string>();
   #files = 0;
   messagesSent = 0;
+  readonly lastTermSent = new Map<MemberId, number>();
   snapshotsSent = 0;
   refusals = 0;
 
@@ -155,6 +156,7 @@ export class SimulatedNetwork {
 
   #send(from: Place, message: Message): void {
     this.messagesSent += 1;
+    if ('term' in message) this.lastTermSent.set(from.id, message.term);
     const { lost, repeated } = this.hazards;
     if (from.random() < lost) {
       this.#sayUnreachable(from, message.to);

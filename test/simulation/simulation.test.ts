@@ -55,9 +55,9 @@ test.serial(
 
 /**
  * 6153 removes the leader of two members, and kills the other one at once. In 40660 the only member that is left was a learner
- * when a removed one last heard of it.
+ * when a removed one last heard of it. In 1130084 the remaining member loses power before its new term is durable.
  */
-const removing: readonly number[] = [6153, 40_660];
+const removing: readonly number[] = [6153, 40_660, 1_130_084];
 /** Lose a disk while the cluster begins: before anybody takes part, and while one member has yet to. */
 const beginning: readonly number[] = [30_461, 30_798];
 /** Remove a founder that another one is still waiting for, while the rest of the cluster runs. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import type { Replica } from '../../cluster/member/replica.js';
 import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
 import { type MemberId, noMember } from '../../cluster/numbers.js';
 import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
@@ -43,6 +44,7 @@ export class Simulation {
   readonly #history = new History();
   readonly #hosts: SimulatedHost[];
   readonly #changer: Changer | undefined;
+  readonly #commitAtElection = new WeakMap<Replica['leadership'], number>();
   readonly #leaders = new Map<number, MemberId>();
   readonly #clients: readonly Client[];
   readonly #hazards: Hazards;
@@ -262,12 +264,24 @@ export class Simulation {
 
   #checkLeaders(): void {
     for (const { replica, options } of this.#hosts) {
-      if (replica?.leadership.role !== 'leader') continue;
+      if (replica?.leadership.role !== 'leader' || this.#leadsWithoutEffect(replica)) continue;
       const { term } = replica.leadership;
       const known = this.#leaders.get(term) ?? options.self.id;
       this.#leaders.set(term, known);
       if (known !== options.self.id) this.#fault(`${known} and ${options.self.id} both lead term ${term}`);
     }
+  }
+
+  /**
+   * The only voter leads before its vote is durable, and can forget the term in a power cut. That is safe as long as it has
+   * neither sent nor committed anything in that term.
+   */
+  #leadsWithoutEffect({ state, consensus, leadership }: Replica): boolean {
+    if (state.membership.voters.length > 1) return false;
+    const { memberId, commitIndex } = consensus.status();
+    const atElection = this.#commitAtElection.get(leadership) ?? commitIndex;
+    this.#commitAtElection.set(leadership, atElection);
+    return commitIndex === atElection && this.#network.lastTermSent.get(memberId) !== leadership.term;
   }
 
   #noticeEnds(host: SimulatedHost): void {
