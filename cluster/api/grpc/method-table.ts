@@ -43,7 +43,7 @@ type AnyMethod = Method<never, object, never, unknown>;
 type AnyHandler = Handler<never, unknown>;
 
 export function servedMethods(options: MethodsOptions): ReadonlyMap<string, ServedMethod> {
-  const runner = new RequestRunner(options.state);
+  const runner = new RequestRunner(options.state, options.logger);
   const health = healthHandlers(options.stopping);
   const { state, logger, slowLimits } = options;
   const slow = new SlowRequestLog(logger, slowLimits);

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { noSpaceError, quotaCostBytes } from '../../alarms/alarms.js';
 import { ClusterError, hasCode } from '../../errors.js';
+import { type Logger, RateLimitedLog } from '../../logger.js';
 import { noMember, type Revision } from '../../numbers.js';
 import type { Action, ActionResult, Caller } from '../../operations/action.js';
 import { bigIntToLong } from '../../wire/fields.js';
@@ -24,9 +25,11 @@ export class RequestRunner {
   /** The ids never change, so they are converted only once. */
   readonly #ids: { readonly clusterId: Long; readonly memberId: Long };
   readonly #turns = new ReadScheduler();
+  readonly #log: RateLimitedLog;
 
-  constructor(state: ApiState) {
+  constructor(state: ApiState, logger: Logger) {
     this.state = state;
+    this.#log = new RateLimitedLog(logger);
     const { clusterId, memberId } = state.consensus.status();
     this.#ids = { clusterId: bigIntToLong(clusterId), memberId: bigIntToLong(memberId) };
   }
@@ -119,12 +122,13 @@ export class RequestRunner {
    * Raises the alarm, after which all members refuse writes; but only for callers that were allowed to make the change.
    */
   async #refuseForSpace(action: Action, caller: Caller | undefined): Promise<never> {
-    const { permissions, alarms, consensus } = this.state;
+    const { permissions, alarms, consensus, storage } = this.state;
     alarms.checkAction(action);
     permissions.checkAction(caller, action);
     const { memberId: member } = consensus.status();
     const alarm = { member, alarm: 'no-space' } as const;
     await consensus.propose({ kind: 'alarm', change: 'raise', ...alarm }, undefined);
+    this.#log.warn('raised the NOSPACE alarm', { size: storage.size(), quota: storage.quota }, 'no-space');
     throw noSpaceError([alarm]);
   }
 

@@ -43,6 +43,8 @@ async function cancelCalls({ client }: Scene, count: number): Promise<Outcome> {
   for (let sent = 0; sent < count && client.isOpen; sent += 100) {
     const streams = times(100, () => client.open(watchMethods.watch));
     await client.get('k');
+    // Leaves the callback of Node's HTTP/2 client before destroying its streams.
+    await nextTurn();
     for (const stream of streams) stream.destroy(new Error('cancelled'));
     await nextTurn();
   }

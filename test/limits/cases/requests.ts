@@ -82,6 +82,7 @@ export const requestCases: readonly LimitCase[] = [
       return outcomes;
     },
     refusal: /database space exceeded/,
+    log: /raised the NOSPACE alarm/,
   },
   {
     subject: 'lease TTL',
