@@ -53,6 +53,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   const screen = await shell.ends();
   t.regex(screen, /main is running as \S+, with mutual TLS and access control/);
   t.notRegex(screen, /renewal/);
+  t.notRegex(screen, /ok +preflight.*ok +preflight/s);
   const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
   const [, day = ''] = /=(\S+)/.exec(end) ?? [];
   const [, announced = ''] = /Validity +until (\S+)/.exec(screen) ?? [];

@@ -51,6 +51,7 @@ async function revokeMember(t: ExecutionContext, cluster: TestCluster): Promise<
     (await states()) === 'out, 1' ? true : undefined,
   );
   t.is((await etcdctl(cluster, 'root', 'put /app/b 1', cluster.members[0]?.clientPort)).stdout, 'OK\n');
+  t.regex((await cluster.run(['status'])).stdout, /m3.* not valid .*revoked/);
   const renewed = await cluster.run(['cert', 'renew', 'm3', '--new-key']);
   t.is(renewed.code, 0, renewed.stderr);
   await eventually('m3 is back', async () => ((await states()) === 'in, 1' ? true : undefined));

@@ -88,7 +88,8 @@ export const isServing = ({ state }: MemberReport): boolean => state === 'leader
 export const areOperational = (members: readonly MemberReport[]): boolean =>
   members.every((member) => isWell(member) && member.alarms === undefined && member.isDiverged !== true);
 
-export function formatDaysLeft({ daysLeft, kind = 'file' }: CertificateReport): string {
+export function formatDaysLeft({ daysLeft, standing, kind = 'file' }: CertificateReport): string {
+  if (standing === 'revoked') return 'not valid';
   if (daysLeft === undefined) return kind === 'file' || kind === 'ca' ? 'unreadable' : 'unknown';
   if (daysLeft === -1) return 'expired today';
   return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;

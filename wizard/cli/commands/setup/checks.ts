@@ -64,7 +64,6 @@ async function preflight(context: Context, plan: Plan, release: ReleaseOptions):
   terminal.progress('running the preflight checks');
   ignoreTypeAhead();
   await (await import('../../../operations/deploy/hosts.js')).checkNewHosts(openWorkspace(context, plan), release);
-  terminal.say(`  ${terminal.paint('green', 'ok')}  preflight: programs, clock, disk space, ports and network`);
 }
 
 function asFailure(error: unknown): WizardError {
@@ -83,12 +82,21 @@ export function createSetupChecks(context: Context): SetupChecks {
     }
     return results.get(key) as Result;
   }
+  let hasPassed = false;
+  /** Later answers, such as the cluster's name, repeat the checks. A success is shown again only after a failure. */
+  async function showPreflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined> {
+    const { terminal } = context;
+    const failure = await preflight(context, plan, release).catch(asFailure);
+    const passes = failure === undefined && !runsLocally(plan);
+    if (passes && !hasPassed)
+      terminal.say(`  ${terminal.paint('green', 'ok')}  preflight: programs, clock, disk space, ports and network`);
+    hasPassed = passes;
+    return failure;
+  }
   return {
     survey: (servers) => once(['survey', servers], () => survey(context, servers)),
     preflight: (plan, release) =>
-      once(['preflight', plan.cluster, plan.members, release], () =>
-        preflight(context, plan, release).catch(asFailure),
-      ),
+      once(['preflight', plan.cluster, plan.members, release], () => showPreflight(plan, release)),
     ownCa: (files, plan) =>
       once(['ca', files, plan.cluster, plan.members, plan.access], () =>
         checkOwnCa(context, files, plan).catch(asFailure),
