@@ -179,9 +179,9 @@ judge('chromium', 'etcdctl', 'curl', 'openssl').serial(
     await request('root');
     const connection = await portal.connection();
     portal.connection = async () => connection;
-    clock.aheadMs = 8 * 86_400_000;
+    clock.aheadMs += 8 * 86_400_000;
     t.regex((await describeLastRequest(portal, 'con')) ?? '', /root has expired without a decision/);
-    clock.aheadMs = 0;
+    clock.aheadMs -= 8 * 86_400_000;
     await done(t, cluster, 'down');
     t.regex(await metrics(), /^# TYPE.*\nprocess_start_time_seconds \d+\n$/);
   },
