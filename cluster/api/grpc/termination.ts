@@ -2,6 +2,8 @@ import type { ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 
 const settingsAckBytes = 9;
+/** Node ends a session with ten unacknowledged SETTINGS frames. */
+const maxPendingProbes = 5;
 
 /** Node writes HTTP/2 past the socket's stream, so only the TCP handle knows whether a write is blocked. */
 interface SocketInternals extends Socket {
@@ -20,7 +22,9 @@ const isDrained = (socket: SocketInternals): boolean => (socket._parent ?? socke
 export class TerminationDetector {
   readonly #session: ServerHttp2Session;
   readonly #socket: Socket;
-  #state: 'active' | 'probing' | 'idle' = 'active';
+  /** Whether the client has sent anything since the last probe. */
+  #needsProbe = true;
+  #pendingProbes = 0;
   #bytesRead = 0;
   #bytesWritten = 0;
 
@@ -37,9 +41,9 @@ export class TerminationDetector {
     const hasWritten = bytesWritten !== this.#bytesWritten;
     this.#bytesRead = bytesRead;
     this.#bytesWritten = bytesWritten;
-    if (this.#state === 'probing') return !hasRead && !hasWritten && this.#withholdsFrames();
-    if (hasRead) this.#state = 'active';
-    else if (this.#state === 'active') this.#probe();
+    if (this.#pendingProbes > 0 && !hasRead && !hasWritten && this.#withholdsFrames()) return true;
+    if (hasRead) this.#needsProbe = true;
+    else if (this.#needsProbe && this.#pendingProbes < maxPendingProbes) this.#probe();
     return false;
   }
 
@@ -48,10 +52,11 @@ export class TerminationDetector {
   }
 
   #probe(): void {
-    this.#state = 'probing';
+    this.#needsProbe = false;
+    this.#pendingProbes += 1;
     // Not a PING, which Node does not send during a graceful close.
     this.#session.settings({}, () => {
-      this.#state = 'idle';
+      this.#pendingProbes -= 1;
       // The acknowledgement does not count as activity.
       this.#bytesRead += settingsAckBytes;
     });

@@ -48,6 +48,13 @@ test('a session that nghttp2 has terminated is detected', async (t) => {
   t.true(await eventually('the detection', () => detector.check() || session.destroyed));
 });
 
+test('so is one that is terminated before it has acknowledged a probe', async (t) => {
+  const { client, session, detector } = await connect(t);
+  t.false(await checkRepeatedly(detector));
+  client.write(frame('settings', 0, 0, Buffer.alloc(600)));
+  t.true(await eventually('the detection', () => detector.check() || session.destroyed));
+});
+
 test('an idle session is probed once, and may take any time to acknowledge', async (t) => {
   const { client, session, detector } = await connect(t);
   t.false(await checkRepeatedly(detector));
