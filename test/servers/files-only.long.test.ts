@@ -108,7 +108,7 @@ for (const engine of engineNames) {
     const status = await quorate('status');
     t.regex(status, /last good backup: \d/);
     t.notRegex(status, /saved none/);
-    t.regex(await quorate('doctor'), /^0 errors/m);
+    t.regex(await quorate('doctor'), /^no problems found/m);
 
     // The test can't wait for a day, so the edit shortens the retention.
     const unit = serviceName({ engine });
