@@ -29,7 +29,23 @@ const waits = ({ bytes, type, flags: set }: Frame, unread: Buffer): boolean =>
  * @param settings the server's; Node sends them again
  * @returns what Node has to read: nearly always the socket itself
  */
-export function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: number): Promise<Duplex> {
+export async function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: number): Promise<Duplex> {
+  const first = await readFirstRequest(socket, settings, answerMs);
+  await finishWrites(socket, answerMs);
+  const isInvalid = first !== undefined && !socket.destroyed && hasInvalidAuthority(first);
+  return isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualFrameBytesMax) : socket;
+}
+
+/** Node's HTTP/2 bypasses the socket's queue. On TLS, it aborts the process if another write is still in progress. */
+async function finishWrites(socket: Socket, timeoutMs: number): Promise<void> {
+  if (socket.destroyed || socket.writableLength === 0) return;
+  const timer = setTimeout(() => socket.destroy(new Error('the client does not read')), timeoutMs);
+  await new Promise((resolve) => socket.write('', resolve));
+  clearTimeout(timer);
+}
+
+/** @returns its first frame, unless the client is left alone */
+function readFirstRequest(socket: Socket, settings: Settings, answerMs: number): Promise<Frame | undefined> {
   return new Promise((resolve) => {
     const kept: Buffer[] = [];
     let unread: Buffer = Buffer.alloc(0);
@@ -42,8 +58,7 @@ export function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: 
       if (kept.length > 0 && !isAnswered)
         socket.destroy(new Error('the client did not acknowledge the HTTP/2 settings'));
       else if (!socket.destroyed) socket.unshift(Buffer.concat([...kept, unread]));
-      const isInvalid = first !== undefined && !socket.destroyed && hasInvalidAuthority(first);
-      resolve(isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualFrameBytesMax) : socket);
+      resolve(first);
     };
     const begin = (): void => {
       const frame = firstFrame(unread.subarray(prefaceBytes));

@@ -9,11 +9,13 @@ import fc from 'fast-check';
 import { parseAddress } from '../../../cluster/address.js';
 import { Listener } from '../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../cluster/logger.js';
+import { TlsMaterial } from '../../../cluster/tls/material.js';
 import { judge } from '../../judges.js';
 import { frame, preface, rawConnection } from '../../raw-http2.js';
 import { startFront } from '../api/http/front.js';
+import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
-// Clients in Go, as they open a connection in the clear: no settings of their own, and then a wait for the server's.
+// Clients in Go, as they open a connection: no settings of their own, and then a wait for the server's.
 
 const opening = Buffer.concat([preface, frame('settings', 0, 0, Buffer.alloc(0))]);
 const acknowledged = frame('settings', 1, 0, Buffer.alloc(0));
@@ -29,10 +31,21 @@ const asBefore = Buffer.of(0xbe);
 const request = (stream: number, authority: Buffer, flags = 0): Buffer =>
   frame('headers', endStream | endHeaders | flags, stream, block(authority));
 
-async function listening(t: ExecutionContext): Promise<string> {
+const ping = (flags = 0): Buffer => frame('ping', flags, 0, Buffer.from('12345678'));
+const anyServer = { rejectUnauthorized: false };
+
+function createTlsMaterial(t: ExecutionContext): TlsMaterial {
+  const folder = folderOf(t);
+  const material = new TlsMaterial(issue(folder, makeAuthority(folder), { name: 'm1' }), { logger: silentLogger });
+  t.teardown(() => material.close());
+  return material;
+}
+
+async function listening(t: ExecutionContext, scheme = 'http'): Promise<string> {
   const server = createHttp2Server((asked, response) => response.end(asked.headers[':authority'] ?? 'none'));
   const listener = await Listener.open({
-    address: parseAddress('http://127.0.0.1:0'),
+    address: parseAddress(`${scheme}://127.0.0.1:0`),
+    ...(scheme === 'https' && { tls: { material: createTlsMaterial(t), requireClientCertificate: false } }),
     serveHttp2: (_, transport) => void server.emit('connection', transport),
     settings: { maxConcurrentStreams: 7 },
     serveHttp1: (_, response) => response.end(),
@@ -44,7 +57,7 @@ async function listening(t: ExecutionContext): Promise<string> {
 }
 
 async function opened(t: ExecutionContext, url: string): Promise<Socket> {
-  const socket = await rawConnection(url);
+  const socket = await rawConnection(url, anyServer);
   t.teardown(() => socket.destroy());
   socket.write(opening);
   await once(socket, 'data');
@@ -85,8 +98,6 @@ test('a URL as :authority is accepted, also in later references to it', async (t
 
 test('an invalid :authority is replaced each time, also after a long wait and pings', async (t) => {
   const socket = await opened(t, await listening(t));
-  const ping = (flags: number): Buffer =>
-    Buffer.concat([Buffer.of(0, 0, 8, 6, flags, 0, 0, 0, 0), Buffer.from('12345678')]);
   socket.write(Buffer.concat([acknowledged, ping(0)]));
   t.deepEqual(await once(socket, 'data'), [ping(1)]);
   await delay(2_200);
@@ -140,10 +151,26 @@ test('a client that never acknowledges SETTINGS is disconnected', async (t) => {
   t.true(socket.destroyed);
 });
 
-test('whatever follows, other clients are not affected', async (t) => {
-  const at = await listening(t);
+for (const scheme of ['http', 'https'])
+  test(`over ${scheme}, pings may arrive together with the first request`, async (t) => {
+    const at = await listening(t, scheme);
+    const openings = [
+      [acknowledged, ping(), request(1, named('etcd'))],
+      [ping(), ping(), request(1, named('etcd')), acknowledged, ping()],
+      [acknowledged, ping(), request(1, named(url))],
+    ];
+    for (const frames of openings) {
+      const socket = await opened(t, at);
+      socket.write(Buffer.concat(frames));
+      t.deepEqual(await answers(socket, 1), ['etcd']);
+    }
+  });
+
+const survivesAnyOpening = test.macro(async (t, scheme: string) => {
+  const at = await listening(t, scheme);
   const types = fc.constantFrom('data', 'headers', 'settings', 'windowUpdate');
   const piece = fc.oneof(
+    fc.constantFrom(ping(), request(1, named('a'))),
     fc
       .record({ type: types, flags: fc.nat(255), payload: fc.uint8Array({ maxLength: 40 }) })
       .map(({ type, flags, payload }) => frame(type as 'data', flags, 1, payload)),
@@ -153,21 +180,24 @@ test('whatever follows, other clients are not affected', async (t) => {
     fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes)),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(piece, { maxLength: 6 }), async (pieces) => {
-      const socket = await rawConnection(at);
-      socket.write(Buffer.concat([opening, acknowledged, ...pieces]));
+    fc.asyncProperty(fc.array(piece, { maxLength: 6 }), fc.boolean(), async (pieces, waits) => {
+      const socket = await rawConnection(at, anyServer);
+      socket.write(waits ? opening : Buffer.concat([opening, acknowledged, ...pieces]));
       await once(socket, 'data');
       socket.write(Buffer.concat([acknowledged, ...pieces]));
       socket.end();
     }),
     { numRuns: 200 },
   );
-  const client = connectHttp2(at);
+  const client = connectHttp2(at, anyServer);
   t.teardown(() => client.close());
   const stream = client.request({ ':path': '/' });
   const [headers] = await once(stream, 'response');
   t.is(headers[':status'], 200);
 });
+
+test('whatever follows, other clients are not affected', survivesAnyOpening, 'http');
+test('whatever follows over TLS, other clients are not affected', survivesAnyOpening, 'https');
 
 judge('etcdctl').test('etcdctl can use single members by their URLs', async (t) => {
   const { url: endpoint } = await startFront(t);
