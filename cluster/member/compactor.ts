@@ -4,7 +4,7 @@ import { ClusterError } from '../errors.js';
 export interface CompactionPace {
   /** Per step. */
   readonly changes: number;
-  /** Before each step. With 0, only the turn budget paces the steps. */
+  /** The shortest pause before each step. */
   readonly pauseMs: number;
 }
 
@@ -13,7 +13,8 @@ export const defaultCompactionPace: CompactionPace = { changes: 100, pauseMs: 0 
 
 /** With more uncommitted changes than this, steps are slowed down so that commits keep up. */
 const maxPendingBytes = 8 * 1024 ** 2;
-const backlogPauseMs = 4;
+/** Leaves about four fifths of the time to requests. */
+const backgroundPauseMs = 4;
 
 interface CompactorParts {
   readonly clock: Pick<Clock, 'after' | 'paced'>;
@@ -44,7 +45,7 @@ export class Compactor {
     const { clock, state } = this.#parts;
     if (this.#isScheduled || this.#isStopped || !state.keys.compactionPending) return;
     this.#isScheduled = true;
-    const pauseMs = Math.max(this.#pace.pauseMs, state.pendingBytes > maxPendingBytes ? backlogPauseMs : 0);
+    const pauseMs = Math.max(this.#pace.pauseMs, this.#mayHurry ? 0 : backgroundPauseMs);
     const schedule = (): void => clock.paced(() => this.#step());
     if (pauseMs === 0) schedule();
     else this.#cancelPause = clock.after(pauseMs, schedule);
@@ -67,6 +68,14 @@ export class Compactor {
     this.#notify();
   }
 
+  /**
+   * All members compact at the same time, and without pauses a write would wait for a step at each of its hops. So only
+   * a member on which a caller waits for the end leaves them out.
+   */
+  get #mayHurry(): boolean {
+    return this.#afterStep.length > 0 && this.#parts.state.pendingBytes <= maxPendingBytes;
+  }
+
   #step(): void {
     this.#isScheduled = false;
     if (this.#isStopped) return;
@@ -76,8 +85,9 @@ export class Compactor {
       this.stop();
       this.#parts.onFailure(error);
     }
-    this.#notify();
+    // In this order, because notified callers no longer count as waiting.
     this.wake();
+    this.#notify();
   }
 
   #notify(): void {

@@ -26,6 +26,9 @@ interface CatchUpOptions {
   readonly onSynced: (watcher: Watcher) => void;
 }
 
+/** A watcher is near the end if about this many slices bring it there. */
+const nearSlices = 10;
+
 /**
  * Unsynced watchers: they started in the past, or their client did not read for a while. They get their events from the history,
  * in slices between which other work runs. Watchers at the same position share a slice:
@@ -88,10 +91,11 @@ export class UnsyncedWatchers {
   }
 
   #startOf(readers: readonly Watcher[]): Revision {
-    const near = readers.filter(({ next }) => next > this.#options.history.revision - this.#options.slice.changesMax);
+    const { history, slice } = this.#options;
+    const near = readers.filter(({ next }) => next > history.revision - nearSlices * slice.changesMax);
     this.#nearFirst = !this.#nearFirst;
     const group = this.#nearFirst || near.length === 0 ? readers : near;
-    return revision(group.reduce((first, { next }) => Math.min(first, next), this.#options.history.revision as number));
+    return revision(group.reduce((first, { next }) => Math.min(first, next), history.revision as number));
   }
 
   /** Reads one slice and distributes its events. Returns the last revision in it. */

@@ -34,7 +34,7 @@ interface WatchLimits {
 
 const defaultLimits: WatchLimits = {
   unsent: { bytesMax: 1 << 20, itemsMax: 16_384 },
-  slice: { changesMax: 1000, bytesMax: 1 << 20 },
+  slice: { changesMax: 100, bytesMax: 256 << 10 },
 };
 
 /**

@@ -99,7 +99,7 @@ export const maintenanceFlags = {
     'history to keep: a duration such as 5m, a number of hours, or a number of revisions; 0 keeps everything',
   ),
   'compaction-batch-limit': integerFlag(100, 0, 1_000_000, 'number of revisions removed per compaction step'),
-  'compaction-sleep-interval': durationFlag('0s', 0, 'additional pause between compaction steps'),
+  'compaction-sleep-interval': durationFlag('0s', 0, 'minimum pause between compaction steps'),
   'corrupt-check-time': durationFlag(
     '1h',
     0,

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { systemClock } from '../../../cluster/clock.js';
 import { Compactor } from '../../../cluster/member/compactor.js';
+import { until } from '../../interop/until.js';
 
 const { signal } = new AbortController();
 
@@ -36,9 +37,15 @@ const paces = test.macro(async (t, pauseMs: number, pendingBytes: number, expect
   t.deepEqual(pauses, expected);
 });
 
-test('a compaction takes its steps without a pause', paces, 0, 0, []);
+test('a compaction stops pausing once a caller waits for it', paces, 0, 0, [4]);
 test('a compaction keeps the configured pause', paces, 7, 0, [7, 7, 7]);
 test('a compaction slows down while commits are behind', paces, 0, 50_000_000, [4, 4, 4]);
+
+test('a compaction that no caller waits for pauses before each step', async (t) => {
+  const { state, pauses } = startCompactor(0);
+  await until('the compaction has finished', () => state.changes === 0);
+  t.deepEqual(pauses, [4, 4, 4]);
+});
 
 test('stopping ends the wait for a compaction, even during a pause', async (t) => {
   const { compactor, state } = startCompactor(3_600_000);

@@ -98,7 +98,7 @@ test('a long history is read in slices, and a watcher that is slightly behind do
   const [, told] = await take(late, 2);
   t.like(told, { kind: 'events', revision: 5001, events: { length: 12 } });
   t.is(hub.size.unsynced, 1);
-  const answers = (await take(old, 6)).slice(1);
+  const answers = (await take(old, 51)).slice(1);
   const lengths = answers.map((answer) => (answer.kind === 'events' ? answer.events.length : 0));
-  t.deepEqual(lengths, [1000, 1000, 1000, 1000, 1000]);
+  t.deepEqual(lengths, Array(50).fill(100));
 });
