@@ -1,17 +1,21 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
+import { cacheCases } from './cases/caches.js';
 import { connectionCases } from './cases/connections.js';
 import { consensusCases } from './cases/consensus.js';
 import { cancellationCases, http2Cases } from './cases/http2.js';
 import { requestCases } from './cases/requests.js';
 import { responseCases } from './cases/responses.js';
 
-const cases = [connectionCases, consensusCases, cancellationCases, http2Cases, requestCases, responseCases].flat();
-
-/** Why a documented limit has no case. */
-const exemptions = {
-  'simple tokens': 'needs 131,072 sign-ins before the first token expires; test/cluster/auth crosses a smaller limit',
-};
+const cases = [
+  cacheCases,
+  connectionCases,
+  consensusCases,
+  cancellationCases,
+  http2Cases,
+  requestCases,
+  responseCases,
+].flat();
 
 function readDocumentedSubjects(): string[] {
   const page = readFileSync('docs/reference/store-limits.md', 'utf8');
@@ -20,8 +24,8 @@ function readDocumentedSubjects(): string[] {
   return rows.map((row) => row.split('|')[1]?.trim() ?? '');
 }
 
-test('each documented limit has a case, or a reason why not', (t) => {
+test('each documented limit has a case', (t) => {
   const crossed = new Set(cases.map(({ subject }) => subject));
   const missing = readDocumentedSubjects().filter((subject) => !crossed.has(subject));
-  t.deepEqual(missing, Object.keys(exemptions));
+  t.deepEqual(missing, []);
 });

@@ -17,12 +17,17 @@ const signToken = (username: string, serial: number): Promise<string> =>
     .setExpirationTime('1h')
     .sign(Buffer.from(secret));
 
+async function signIn(client: Client): Promise<{ token: string }> {
+  const { token } = await client.ask(authMethods.authenticate, { name: 'root', password: 'p' });
+  return { token };
+}
+
 async function enableAuth({ client }: Scene): Promise<{ token: string }> {
   await client.ask(authMethods.userAdd, { name: 'root', password: 'p' });
   await client.ask(authMethods.roleAdd, { name: 'root' });
   await client.ask(authMethods.userGrantRole, { user: 'root', role: 'root' });
   await client.ask(authMethods.authEnable, {});
-  return { token: await signToken('root', 0) };
+  return signIn(client);
 }
 
 const withAuth = {
@@ -97,6 +102,27 @@ export const cacheCases: readonly LimitCase[] = [
     ...withAuth,
     cross: ({ client }, count) =>
       inBatches(count, 100, async (n) => client.get('k', { token: await signToken('root', n) })),
+  },
+  {
+    subject: 'simple tokens',
+    limit: 65_536,
+    // Ten times the limit would hash passwords for a quarter of an hour.
+    factors: [2],
+    flags: ['--bcrypt-cost=4', '--auth-token-ttl=3600'],
+    prepare: enableAuth,
+    async cross({ client }, count) {
+      const tokens = await inBatches(count, 500, () => signIn(client));
+      assert.equal(await client.get('k', tokens.at(-60_000)), 'OK');
+      return client.get('k', tokens.at(-70_000));
+    },
+    refusal: /invalid auth token/,
+  },
+  {
+    subject: 'audit records that wait for the disk',
+    limit: 10_000,
+    flags: ['--audit-log=/dev/full'],
+    cross: ({ client }, count) => inBatches(count, 500, () => client.put('k')),
+    log: /AUDIT RECORDS ARE BEING LOST/,
   },
   {
     subject: 'remembered denials',

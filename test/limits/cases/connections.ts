@@ -8,10 +8,14 @@ import type { Scene } from '../scene.js';
 
 const unfinishedGet = 'GET /version HTTP/1.1\r\nHost: localhost\r\n';
 
+/** As in gRPC. Node's client never notices a connection that is closed at the end of its handshake. */
+const connectTimeoutMs = 20_000;
+
 /** Reconnects with a random, growing delay, as gRPC clients do. */
 async function connectAndRead({ connect }: Scene): Promise<Outcome> {
   for (let backoffMs = 1000; backoffMs < 120_000; backoffMs *= 1.6) {
-    const outcome = await (await connect()).get('k');
+    const attempt = connect().then((client) => client.get('k'));
+    const outcome = await Promise.race([attempt, delay(connectTimeoutMs, 'closed', { ref: false })]);
     if (outcome !== 'closed') return outcome;
     await delay(backoffMs * (0.8 + 0.4 * Math.random()));
   }
