@@ -27,10 +27,11 @@ const lastSub = 0xfffffffe;
  * slices, by walking over the changes since the last compaction. Each record points to the one that it replaced.
  *
  *     compact(12):   9,0 /a=1    10,0 /a=2 (before 9,0)    11,0 /a deleted (before 10,0)    12,0 /b deleted    13,0 /b=1
- *     the walk       -           removes 9,0               removes 10,0, 11,0 and the head  keeps it           ends before it
+ *     the walk       -           removes 9,0               removes 10,0, 11,0 and the head  removes the head   ends before it
  *
  * A watch may start at the compacted revision and must get all of its events, so tombstones there are kept until the next
- * compaction, whose walk starts with them (as etcd 3.6 does; earlier versions lost such a deletion).
+ * compaction, whose walk starts with them (as etcd 3.6 does; earlier versions lost such a deletion). Their heads are
+ * removed at once: a full store accepts no write that would allow another compaction.
  * Members progress at different speeds; answers and later records do not depend on it.
  */
 export class Compaction {
@@ -134,11 +135,12 @@ export class Compaction {
     const isMadeAnew = !record.tombstone && record.create === changeId.main;
     const hadOneBefore = this.#history.removeBefore(record);
     if (hadOneBefore && !isMadeAnew && changeId.main !== this.#again) this.#metrics.removed += 1;
-    if (!record.tombstone || changeId.main === this.#compacted) return;
-    this.#history.remove(changeId, { depth: record.depth, root: record.root ?? changeId });
-    this.#metrics.removed += 1;
+    if (!record.tombstone) return;
     const row = this.#keys.get(record.key);
     if (row !== undefined && sameChangeId(decodeKeyHead(row).mod, changeId)) this.#keys.removeDead(record.key, row);
+    if (changeId.main === this.#compacted) return;
+    this.#history.remove(changeId, { depth: record.depth, root: record.root ?? changeId });
+    this.#metrics.removed += 1;
   }
 }
 

@@ -252,7 +252,7 @@ function compactAll(subject: Subject): void {
   while (subject.apply(() => kv.compactStep(2)));
   const rows = (name: string): number => [...backend.table(name).range()].length;
   const [living, dead] = [model.at(model.revision).length, model.deletedAt(model.revision)];
-  same(['revisions', 'keys', 'dead-keys'].map(rows).join(), [living + dead, living + dead, dead].join());
+  same(['revisions', 'keys', 'dead-keys'].map(rows).join(), [living + dead, living, 0].join());
   same(
     answer(() => kv.range(get('\0', '\0'))),
     answer(() => model.range(get('\0', '\0'))),
