@@ -1,6 +1,7 @@
 import { withTimeout } from '#cluster';
 import { command } from '../errors/hints.js';
 import { fetchPage, type TlsCredentials } from '../store/pages.js';
+import { formatMegabytes } from '../text/shown.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
 
@@ -64,9 +65,8 @@ export const isFragmented = ({
 export function quotaFindings({ endpoint, status }: MemberStatusResponse, figures: Figures): DoctorFinding[] {
   const { dbSize, dbSizeInUse } = status;
   const quota = figures.get('etcd_server_quota_backend_bytes') ?? 0;
-  const megabytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MB`;
   if (quota > 0 && dbSize > fullPart * quota) {
-    const what = `the database has reached ${megabytes(dbSize)} of its quota of ${megabytes(quota)}; ${megabytes(dbSizeInUse)} are in use`;
+    const what = `the database has reached ${formatMegabytes(dbSize)} of its quota of ${formatMegabytes(quota)}; ${formatMegabytes(dbSizeInUse)} are in use`;
     return [
       doctorWarningFinding(
         'store-full',
@@ -77,7 +77,7 @@ export function quotaFindings({ endpoint, status }: MemberStatusResponse, figure
     ];
   }
   if (isFragmented(status)) {
-    const what = `only ${megabytes(dbSizeInUse)} of the ${megabytes(dbSize)} of the database are in use`;
+    const what = `only ${formatMegabytes(dbSizeInUse)} of the ${formatMegabytes(dbSize)} of the database are in use`;
     return [doctorWarningFinding('store-sparse', endpoint, what, `etcdctl defrag --endpoints ${endpoint}`)];
   }
   return [];

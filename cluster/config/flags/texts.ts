@@ -84,7 +84,7 @@ export function parseDuration(text: string): number {
 
 function refuseDuration(text: string): never {
   const what = /^[+-]?[\d.]+$/.test(text) ? 'missing unit in duration' : 'invalid duration';
-  return rejectFlagValue(`time: ${what} "${text}"`, 'durations need a unit: 500ms, 10s, 5m, 1h30m');
+  return rejectFlagValue(`time: ${what} "${text}"`, 'durations need the unit ms, s, m or h: 500ms, 1h30m, 24h');
 }
 
 export interface FlagFinding {

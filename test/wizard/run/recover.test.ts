@@ -31,6 +31,8 @@ for (const engine of ['included', 'etcd'] as const) {
     await done('down');
     t.regex(await done('up -d'), /demo is running: started m1\nwarning: alarm NOSPACE: .*\nhint: quorate recover/);
     t.regex((await run('upkeep')).stderr, /the store is full.*\nhint: quorate recover/);
+    for (const line of ['defrag', 'apply --live --yes'])
+      t.regex(await done(line), /alarm NOSPACE: .*\nhint: quorate recover/);
     t.is((await run('recover --dry-run')).code, 2);
     t.regex((await run('recover')).stderr, /what may be lost: the history of keys[\s\S]*--yes confirms it/);
     t.is((await run('status')).code, 1);

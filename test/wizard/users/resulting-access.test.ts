@@ -26,6 +26,8 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
     );
   t.is(await etcdctlAs(cluster, 'con')('put', '/pay/a', '1'), 'OK\n');
   t.regex(await run('access denied'), /^no request was rejected/);
+  t.regex(await etcdctlAs(cluster, 'con')('lock', 'mylock', 'true'), /permission denied/);
+  t.regex(await run('access denied'), /role grant ROLE --readwrite PREFIX/);
   t.regex((await cluster.run(['access', 'matrix'])).stdout, /^con \(con-writer2 until 2099-03-31\)$/m);
 
   const warning = /warning: the access of con was granted until 2099-03-31, but this role has no end date/;

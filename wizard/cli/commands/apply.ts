@@ -10,8 +10,10 @@ import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
 import { uploadCertificates } from '../../operations/deliveries/certificates.js';
+import { warnOfAlarms } from '../../operations/health/alarms.js';
 import { formatNames } from '../../operations/users/reconcile-report.js';
 import type { Plan } from '../../plan/plan.js';
+import { alarmKinds } from '../../store/maintenance.js';
 import { kitFiles, kitsFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
@@ -52,6 +54,8 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   sayNewKits(workspace, planned.steps);
   if (left.length > 0) return exitCodes.pending;
   terminal.done(`${workspace.plan.cluster.name} matches its plan`);
+  // An alarm stays raised after the quota was increased.
+  warnOfAlarms(workspace, alarmKinds(planned.live?.serving ?? []));
   return exitCodes.done;
 }
 

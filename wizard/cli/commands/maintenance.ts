@@ -2,8 +2,15 @@ import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
+import { warnOfAlarms } from '../../operations/health/alarms.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { compactTo, currentRevision, defragmentSequentially, respondingMembers } from '../../store/maintenance.js';
+import {
+  alarmKinds,
+  compactTo,
+  currentRevision,
+  defragmentSequentially,
+  respondingMembers,
+} from '../../store/maintenance.js';
 import { escapeInvisible, formatMegabytes } from '../../text/shown.js';
 import { reportError } from '../report.js';
 import type { Context } from './command.js';
@@ -43,12 +50,14 @@ export async function defragCommand(context: Context, given: Options<'defrag'>):
   await withClient(context, given, async (client) => {
     // Fails with the cause if no member responds.
     await currentRevision(client, signal);
+    const members = await respondingMembers(client, signal);
     const defragmented = [];
-    for await (const each of defragmentSequentially(client, await respondingMembers(client, signal), signal)) {
+    for await (const each of defragmentSequentially(client, members, signal)) {
       defragmented.push(each);
       if (given.json !== true) terminal.result(`${each.endpoint}  ${formatMegabytes(each.freedBytes)} freed`);
     }
     if (given.json === true) terminal.json({ defragmented });
+    warnOfAlarms(context, alarmKinds(members));
   });
 }
 

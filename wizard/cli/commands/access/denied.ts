@@ -8,6 +8,9 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
+/** Locks and elections are transactions. One that only reads is rare. */
+const writingMethods = /\/(Put|DeleteRange|Txn|Lock|Unlock|Campaign|Proclaim|Resign)$/;
+
 export async function accessDeniedCommand(context: Context, given: Options<'access denied'>): Promise<void> {
   const { terminal, dir, signal } = context;
   const plan = await readPlan(context);
@@ -38,6 +41,6 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
     ]),
   ]);
   if (requests.every(({ keys }) => keys.length === 0)) return;
-  const access = requests.some(({ method }) => /\/(Put|DeleteRange)$/.test(method)) ? 'readwrite' : 'read';
+  const access = requests.some(({ method }) => writingMethods.test(method)) ? 'readwrite' : 'read';
   terminal.say(`to allow a prefix: ${command('role grant ROLE', `--${access}`, 'PREFIX')}`);
 }

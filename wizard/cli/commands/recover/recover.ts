@@ -121,6 +121,6 @@ const isStoreFull = (error: unknown): boolean => error instanceof ClusterError &
 function explainQuota(error: unknown): never {
   if (!isStoreFull(error)) throw error;
   throw new WizardError('unhealthy', 'the current values alone fill the quota of the store', {
-    hint: `delete keys, or raise cluster.settings.quota-backend-bytes in the plan and deploy it; then run ${command('recover')} again`,
+    hint: `delete keys, or raise cluster.settings.quota-backend-bytes in the plan and run ${command('apply')}; then run ${command('recover')} again`,
   });
 }
