@@ -28,11 +28,16 @@ const generousLimits = {
 /** A gRPC client with one connection. Unlike grpc-js, it neither retries nor reconnects, which would hide refusals. */
 export class Client {
   readonly session: ClientHttp2Session;
+  /** Node's client may never end a call whose socket is closed right after the TLS handshake. */
+  readonly socketClosed: Promise<void>;
   /** Sent with every call. */
   metadata: OutgoingHttpHeaders = {};
 
-  constructor({ url, ca }: Member) {
-    this.session = connect(url, { ...generousLimits, ca }).on('error', () => undefined);
+  constructor({ url, secureContext }: Member) {
+    this.session = connect(url, { ...generousLimits, secureContext }).on('error', () => undefined);
+    this.socketClosed = new Promise((resolve) => {
+      this.session.once('connect', (_, socket) => socket.once('close', () => resolve()));
+    });
   }
 
   get isOpen(): boolean {

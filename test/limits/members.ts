@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder, testAuthority } from '../certificates.js';
@@ -27,8 +28,8 @@ export interface ClusterOptions {
 export interface Member {
   readonly url: string;
   readonly metricsUrl: string;
-  /** PEM, if the client port uses TLS. */
-  readonly ca: string | undefined;
+  /** For all clients, if the client port uses TLS. */
+  readonly secureContext: SecureContext | undefined;
   readonly process: ChildProcess;
   readLog(): string;
 }
@@ -85,7 +86,8 @@ async function startMember(
     if (!t.passed) t.log(readLog().slice(-1000));
   });
   await until('the client port is open', () => readLog().includes('ready to serve'));
-  return { url, metricsUrl, ca: pair?.ca, process: child, readLog };
+  const secureContext = pair && createSecureContext({ ca: pair.ca });
+  return { url, metricsUrl, secureContext, process: child, readLog };
 }
 
 /** Suspends members during `work`, as a frozen machine or a broken network does. */

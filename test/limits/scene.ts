@@ -27,7 +27,7 @@ export async function createScene(t: ExecutionContext, options: ClusterOptions):
     const client = new Client(member);
     connections.push(client.session);
     // Completes the exchange of settings, after which all limits apply.
-    await client.get('k');
+    await Promise.race([client.get('k'), client.socketClosed]);
     return client;
   };
   const openSocket = (url: string = leader.url): Socket => {

@@ -8,14 +8,10 @@ import type { Scene } from '../scene.js';
 
 const unfinishedGet = 'GET /version HTTP/1.1\r\nHost: localhost\r\n';
 
-/** As in gRPC. Node's client never notices a connection that is closed at the end of its handshake. */
-const connectTimeoutMs = 20_000;
-
 /** Reconnects with a random, growing delay, as gRPC clients do. */
 async function connectAndRead({ connect }: Scene): Promise<Outcome> {
   for (let backoffMs = 1000; backoffMs < 120_000; backoffMs *= 1.6) {
-    const attempt = connect().then((client) => client.get('k'));
-    const outcome = await Promise.race([attempt, delay(connectTimeoutMs, 'closed', { ref: false })]);
+    const outcome = await (await connect()).get('k');
     if (outcome !== 'closed') return outcome;
     await delay(backoffMs * (0.8 + 0.4 * Math.random()));
   }
@@ -64,8 +60,24 @@ export const connectionCases: readonly LimitCase[] = [
     subject: 'TLS handshake',
     variant: 'clients that connect at once',
     limit: 1024,
+    factors: [2],
     tls: true,
     cross: (scene, count) => atOnce(count, () => connectAndRead(scene)),
+  },
+  {
+    // With this many on one thread, each takes seconds for its handshake, and retries at once would displace each other.
+    subject: 'TLS handshake',
+    variant: 'slow clients that connect at once',
+    limit: 1024,
+    factors: [10],
+    tls: true,
+    async cross(scene, count) {
+      const outcomes = await atOnce(count, async () => (await scene.connect()).get('k'));
+      const answered = outcomes.filter((outcome) => outcome !== 'closed');
+      const retried = await inBatches(count - answered.length, 500, () => connectAndRead(scene));
+      return [...answered, ...retried];
+    },
+    log: /too many connections in their handshake/,
   },
   {
     subject: 'TLS handshake',
