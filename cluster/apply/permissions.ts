@@ -180,4 +180,8 @@ export const createWatchAuthorizer = (auth: Auth): WatchAuthorizer => ({
     if (user === undefined || !auth.mayRead(user, range)) return false;
     return passwordHash === undefined || passwordHash === auth.user(user)?.passwordHash;
   },
+  accessOf(name) {
+    const user = name === undefined ? undefined : auth.user(name);
+    return { enabled: auth.enabled, user, roles: user?.roles.map((role) => auth.role(role)) };
+  },
 });

@@ -1,21 +1,11 @@
 import { keyToLatin1 } from '../bytes.js';
 import { type Revision, revision } from '../numbers.js';
-import type { Change, KeyRange } from '../operations/kv.js';
+import type { Change } from '../operations/kv.js';
+import { type WatchAuthorizer, WatcherRecheck } from './authorization.js';
 import { type CatchUpBatchLimits, type History, UnsyncedWatchers } from './catch-up.js';
 import { type WatchEventSource, type WatchQueueLimits, WatchStream } from './watch-stream.js';
 import type { Event, Watcher } from './watcher.js';
 import { WatcherIndex } from './watcher-index.js';
-
-/** Read permissions on the current replicated state. */
-export interface WatchAuthorizer {
-  /** Changes whenever permissions may have changed. */
-  readonly version: number;
-  /**
-   * Whether a user may read the whole range; `user` is undefined without authentication.
-   * @param passwordHash if given, it has to be the user's present one
-   */
-  mayRead(user: string | undefined, range: KeyRange, passwordHash?: string): boolean;
-}
 
 export interface WatchHubOptions {
   readonly history: History;
@@ -50,6 +40,7 @@ export class WatchHub implements WatchEventSource {
   readonly #options: WatchHubOptions;
   readonly #synced = new WatcherIndex();
   readonly #unsynced: UnsyncedWatchers;
+  readonly #recheck: WatcherRecheck;
   readonly #streams = new Set<WatchStream>();
   readonly #unsentLimits: WatchQueueLimits;
   #revision: Revision;
@@ -62,6 +53,7 @@ export class WatchHub implements WatchEventSource {
     const { history, grants, immediate, limits = defaultLimits } = options;
     this.#unsentLimits = limits.unsent;
     this.#grantsVersion = grants.version;
+    this.#recheck = new WatcherRecheck(grants);
     this.#revision = history.revision;
     this.#unsynced = new UnsyncedWatchers({
       history,
@@ -121,11 +113,7 @@ export class WatchHub implements WatchEventSource {
     if (grants.version === this.#grantsVersion) return;
     this.#grantsVersion = grants.version;
     this.flush();
-    for (const stream of this.#streams) {
-      for (const watcher of stream.watchers) {
-        if (!grants.mayRead(watcher.user, watcher.range, watcher.passwordHash)) watcher.stream.denied(watcher);
-      }
-    }
+    for (const watcher of this.#recheck.findDenied(this.#streams)) watcher.stream.denied(watcher);
   }
 
   /** Call after a snapshot has replaced the store. Changes in between are in the new history, or compacted. */

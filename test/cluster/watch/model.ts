@@ -63,7 +63,7 @@ export class WatchModel {
     this.#kv = new Kv(this.#tables, { onChange: (at, change) => this.#changed(at, change) });
     this.#hub = new WatchHub({
       history: this.#kv,
-      grants: { version: 0, mayRead: () => true },
+      grants: { version: 0, mayRead: () => true, accessOf: () => ({}) },
       immediate: (callback) => this.#later.push(callback),
       limits: { unsent: { bytesMax: 800, itemsMax: 6 }, slice: { changesMax: 5, bytesMax: 400 } },
     });

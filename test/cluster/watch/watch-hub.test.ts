@@ -19,7 +19,7 @@ const all: WatchOptions = {
 
 function setting() {
   const kv = new Kv(memoryTables(), { onChange: (at, change) => hub.note(at, change) });
-  const grants = { version: 0, mayRead: () => true };
+  const grants = { version: 0, mayRead: () => true, accessOf: () => ({}) };
   const hub: WatchHub = new WatchHub({ history: kv, grants, immediate: setImmediate });
   return { kv, hub };
 }

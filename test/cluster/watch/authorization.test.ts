@@ -1,0 +1,89 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { createWatchAuthorizer } from '../../../cluster/apply/permissions.js';
+import { Auth } from '../../../cluster/auth/auth.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
+import { ClusterError } from '../../../cluster/errors.js';
+import { revision } from '../../../cluster/numbers.js';
+import type { AuthOperation } from '../../../cluster/operations/action.js';
+import { Kv } from '../../../cluster/store/index.js';
+import { WatchHub } from '../../../cluster/watch/index.js';
+import { memoryTables } from '../auth/memory-tables.js';
+import * as op from '../auth/operations.js';
+import { ann } from '../auth/situations.js';
+
+const range = op.keys('b');
+const options = {
+  range,
+  from: revision(0),
+  id: 0n,
+  puts: true,
+  deletions: true,
+  previous: false,
+  fragments: false,
+  progress: false,
+};
+
+function createScene() {
+  const auth = new Auth(memoryTables(), new SimpleTokenStore({ now: () => 0 }));
+  for (const operation of [...ann, ...op.withRoot]) auth.apply(operation);
+  const grants = createWatchAuthorizer(auth);
+  const hub = new WatchHub({ history: new Kv(memoryTables()), grants, immediate: setImmediate });
+  const stream = hub.open();
+  const watchIfPermitted = (user: string | undefined): void => {
+    const passwordHash = auth.user(user ?? '')?.passwordHash;
+    if (grants.mayRead(user, range)) stream.watch({ ...options, user, passwordHash });
+  };
+  const apply = (operation: AuthOperation): void => {
+    try {
+      auth.apply(operation);
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+    }
+    hub.checkGrants();
+  };
+  return { grants, stream, watchIfPermitted, apply };
+}
+
+const anyChange = fc.constantFrom(
+  op.addUser('ann'),
+  op.deleteUser('ann'),
+  op.changePassword('ann'),
+  op.addRole('reader'),
+  op.deleteRole('reader'),
+  op.grant('ann', 'reader'),
+  op.revoke('ann', 'reader'),
+  op.grant('ann', 'root'),
+  op.revoke('ann', 'root'),
+  op.permit('reader', 'read', 'a', 'm'),
+  op.permit('reader', 'write', 'a', 'm'),
+  op.unpermit('reader', 'a', 'm'),
+  op.addUser('ben'),
+  op.enable,
+  op.disable,
+);
+
+test('after any changes of access, exactly the permitted watchers remain', (t) => {
+  const anyStep = fc.tuple(fc.constantFrom('ann', 'root', undefined), anyChange);
+  const property = fc.property(fc.array(anyStep, { minLength: 15 }), (steps) => {
+    const { grants, stream, watchIfPermitted, apply } = createScene();
+    return steps.every(([watching, change]) => {
+      watchIfPermitted(watching);
+      const before = [...stream.watchers];
+      apply(change);
+      return before.every(
+        ({ user, passwordHash, state }) => grants.mayRead(user, range, passwordHash) === (state !== 'gone'),
+      );
+    });
+  });
+  t.notThrows(() => fc.assert(property, { numRuns: 500 }));
+});
+
+test("a change of another user's access does not check a watcher again", (t) => {
+  const { grants, stream, watchIfPermitted, apply } = createScene();
+  watchIfPermitted('ann');
+  apply(op.addUser('ben'));
+  grants.mayRead = () => t.fail('the watcher was checked');
+  apply(op.grant('ben', 'reader'));
+  t.is([...stream.watchers].length, 1);
+});
