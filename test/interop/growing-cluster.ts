@@ -71,7 +71,7 @@ export class GrowingCluster {
     await this.#etcdctlAt(stays, 'member', 'remove', id);
     const [code] = (await ended) as [number | null];
     this.servers.delete(name);
-    return { code, said: this.logOf(name).trim().split('\n').slice(-2).join('\n') };
+    return { code, said: this.logOf(name).trim().split('\n').slice(-3).join('\n') };
   }
 
   async kill(name: string): Promise<void> {

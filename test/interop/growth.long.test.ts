@@ -90,7 +90,7 @@ judged.serial(
       t.is(code, 3);
       t.regex(
         said,
-        /^error: this member, m\d \([0-9a-f]+\), was removed from the cluster\nhint: .*--initial-cluster-state=existing$/,
+        /^error: this member, m\d \([0-9a-f]+\), was removed from the cluster\nhint: .*--initial-cluster-state=existing\ncode: member-removed$/,
       );
     }
     await writer.stop();
