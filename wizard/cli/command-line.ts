@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
-import { withCaller } from '../errors/hints.js';
+import { type NextStep, withCaller } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
 import { usageError } from '../errors/usage.js';
 import { version } from '../version.js';
@@ -18,6 +18,7 @@ import {
   type ParsedCommand,
 } from './commands/command.js';
 import { loadCommand } from './commands/loaders.js';
+import { findMisreadArgument } from './guesses/command-words.js';
 import { isKnown, type Line, optionValue, splitLine, startsWith } from './guesses/line.js';
 import { localPhrases } from './guesses/synonyms.js';
 import { translate } from './guesses/translate.js';
@@ -107,10 +108,34 @@ function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
   }
 }
 
+/**
+ * Keeps `invite list` from inviting a user named "list". A script that uses a command's own name keeps working.
+ * @param isSynonym whether the command was typed in other words
+ * @throws WizardError `usage`
+ */
+async function checkFirstArgument(
+  { terminal }: Invocation,
+  command: ParsedCommand,
+  parser: Parser,
+  isSynonym: boolean,
+): Promise<void> {
+  const word = findMisreadArgument(command, parser.args);
+  if (word === undefined) return;
+  const problem = `${command.name} has no subcommand "${word}"`;
+  const help: NextStep = { text: 'for its arguments', command: [...command.name.split(' '), '--help'] };
+  if (isSynonym)
+    throw usageError(problem, [help, { text: `to use "${word}" as an argument, spell the command "${command.name}"` }]);
+  if (!terminal.interactive || parser.optsWithGlobals<GlobalOptions>().yes === true)
+    return terminal.warn(`${problem}; it is used as an argument`);
+  const { confirmChange } = await import('./questions/ask.js');
+  if (!(await confirmChange(`${problem}. Use it as an argument?`))) throw usageError(problem, [help]);
+}
+
 function addCommand(
   program: Parser,
   command: ParsedCommand,
   invocation: Invocation,
+  isSynonym: boolean,
   finish: (code: ExitCode) => void,
 ): void {
   const words = command.name.split(' ');
@@ -141,6 +166,7 @@ function addCommand(
     // QUORATE_DIR may have been set for this command only.
     const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
     await withCaller({ program: cliInvocationName(), dir }, async () => {
+      await checkFirstArgument(invocation, command, parser, isSynonym);
       try {
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {
@@ -241,7 +267,7 @@ export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
     if (command.kind === 'passed')
       addExamples(program.command(command.name).summary(command.summary), command, invocation);
     else
-      addCommand(program, command, invocation, (ended) => {
+      addCommand(program, command, invocation, !isKnown(typed.words), (ended) => {
         code = ended;
       });
   }

@@ -18,7 +18,7 @@ import {
   startsWith,
   subcommandsOf,
 } from './line.js';
-import { readCluster, step } from './situation.js';
+import { readCluster, step, withFlag } from './situation.js';
 import { formatOptions, nouns } from './synonyms.js';
 import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
 
@@ -89,11 +89,19 @@ async function advise({ line, dir, interactive }: Attempt, keys: readonly string
 async function explainAmbiguous(attempt: Attempt): Promise<readonly NextStep[]> {
   const { line } = attempt;
   const [verb = '', what = '', ...names] = line.words;
-  const forKey = withConnection(step(`for the key "${what}"`, 'kv', verb, what), line);
+  const user = withFlag('--as', optionValue(line, '--as'));
+  const onKey = (text: string, ...args: readonly string[]): NextStep =>
+    withConnection({ text, command: ['kv', verb, ...args, ...user] }, line);
+  const forKey = onKey(`for the key "${what}"`, what);
+  if (what === 'keys' && verb === 'get') return [...(await advise(attempt, ['kv list'], 'get keys')), forKey];
+  const keys = names.length > 0 ? names : ['KEY'];
+  if (['key', 'keys', 'kv'].includes(what))
+    return [...keys.map((key) => onKey(names.length > 0 ? `for the key "${key}"` : 'for any key', key)), forKey];
+  if (['prefix', 'prefixes'].includes(what))
+    return [...keys.map((key) => onKey(`for all keys that begin with ${key}`, '--prefix', key)), forKey];
   const words = nouns.has(what) ? translateWords([what, verb === 'del' ? verb : 'get', ...names]) : [what];
   if (!nouns.has(what) && !adviceTable.has(what))
     return [withConnection(step('for the cluster', what === 'logs' ? what : 'status'), line), forKey];
-  if (what === 'keys' && verb === 'get') return [...(await advise(attempt, ['kv list'], 'get keys')), forKey];
   if (findCommand(words) !== undefined)
     return [withConnection({ text: `for the ${what}`, command: words }, line), forKey];
   return [...(await explainCommand({ ...attempt, line: { ...line, words } })), forKey];

@@ -1,20 +1,18 @@
 // Rewrites a command line with the tables of synonyms.ts. A valid command line keeps its meaning.
 
 import type { CliCommand } from '../commands/command.js';
+import { isCommandWord } from './command-words.js';
 import { findCommand, firstWords, flagOf, flagsOf, isKnown, isOption, type Line, startsWith } from './line.js';
 import { formatOptions, nouns, options, phrases, textFormats, verbs } from './synonyms.js';
 
 const wordsOf = (phrase: string): string[] => phrase.split(' ').filter((word) => word !== '' && word !== '$');
-
-/** Besides nouns and commands, what kubectl's users ask for with `get`. */
-const resources = ['all', 'pod', 'pods', 'events', 'health', 'leader', 'alarms', 'permissions', 'clusters', 'leases'];
 
 /**
  * `get users` reads a key in etcdctl, and lists users in kubectl. Neither runs: the wrong choice would succeed with no
  * output, and `del role shop` would delete every key from "role" to "shop".
  */
 export const isAmbiguous = ([verb = '', what = '']: readonly string[]): boolean =>
-  ['get', 'del', 'watch'].includes(verb) && (nouns.has(what) || firstWords.includes(what) || resources.includes(what));
+  ['get', 'del', 'watch'].includes(verb) && isCommandWord(what);
 
 /** Replaces the longest phrase that the words begin with. */
 function replacePhrase(words: readonly string[]): readonly string[] | undefined {
@@ -87,10 +85,33 @@ function translateOptions(command: CliCommand, args: readonly string[]): readonl
   return [...done, ...rest];
 }
 
+/** Separates the arguments of a `kv` command from its options, of which none takes several values. */
+function separateArguments(command: CliCommand, { words, rest }: Line): Line {
+  const flags = flagsOf(command);
+  const isArgument = (arg: string, at: number): boolean => !isOption(arg) && flags.get(rest[at - 1] ?? '') !== true;
+  return { words: [...words, ...rest.filter(isArgument)], rest: rest.filter((arg, at) => !isArgument(arg, at)) };
+}
+
+/**
+ * Turns other spellings of an ambiguous line, such as `kv rm key a` and `del --as root key a`, into its plain form.
+ * Two keys are a range only after etcdctl's `del`: `delete keys a b` names two keys.
+ */
+function findAmbiguousForm(typed: Line, command: CliCommand, line: Line): Line | undefined {
+  const isExplicit = isKnown(typed.words) || ['--', '--prefix', '--from-key'].some((flag) => line.rest.includes(flag));
+  if (isExplicit || !command.name.startsWith('kv ')) return undefined;
+  const { words, rest } = separateArguments(command, line);
+  const [, verb = '', ...keys] = words;
+  if (isAmbiguous([verb, ...keys])) return { words: [verb, ...keys], rest };
+  const listsKeys = verb === 'del' && typed.words[0] !== 'del' && keys.length > 1;
+  return listsKeys ? { words: [verb, 'keys', ...keys], rest } : undefined;
+}
+
 export function translate(line: Line): Line {
   const translated = translateWords(line.words);
   const words = translated.filter((word) => !isOption(word));
   const rest = [...translated.filter(isOption), ...line.rest];
   const command = findCommand(words);
-  return { words, rest: command === undefined ? rest : translateOptions(command, rest) };
+  if (command === undefined) return { words, rest };
+  const result = { words, rest: translateOptions(command, rest) };
+  return findAmbiguousForm(line, command, result) ?? result;
 }
