@@ -4,9 +4,19 @@
 # Secrets are in files, not in arguments.
 set -eu
 umask 077
+# Creates the folder $1, or checks that it is this account's, and no link. Further arguments are conditions for find.
+# In a shared folder such as /tmp, another account could have put its own key or script there.
+own_folder() {
+  path=$1
+  shift
+  if [ ! -e "$path" ] && [ ! -L "$path" ]; then mkdir "$path"; return; fi
+  [ -z "$(find "$path" -prune -type d -user "$(id -u)" "$@")" ] || return 0
+  echo "$PWD/${path#./} is a link, belongs to another account, or is open to others: run this in another folder, such as your home folder" >&2
+  exit 1
+}
 # Kept until it is done: after an interruption the same key continues.
 work=./quorate-join
-mkdir -p "$work"
+own_folder "$work" ! -perm -040 ! -perm -020 ! -perm -004 ! -perm -002
 typed=
 if [ "${credential:?}" = token ]; then
   secret=${QUORATE_TOKEN:?has to contain the OIDC token of this job}
@@ -48,7 +58,8 @@ elif [ -e "$name" ]; then
   echo "$PWD/$name exists already: move it away, and run this again" >&2
   exit 1
 fi
-mkdir -p "$work/kit" "$folder"
+own_folder "./$folder" ! -perm -020 ! -perm -002
+mkdir -p "$work/kit"
 tar -xf "$work/response" -C "$work/kit"
 kit=$work/kit/$name
 cp "$work/key" "$kit/$name.key"

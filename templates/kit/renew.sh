@@ -286,6 +286,13 @@ install_update() {
   trap 'exit 1' HUP INT TERM
 }
 
+# In a folder that is open to all, such as /tmp, any account can add a file.
+if [ -n "$(find . -prune -perm -002)" ]; then
+  for file in on-renew.sh portal.pub; do
+    [ -z "$(find "$file" -prune ! -user "$uid" ! -user 0 2>/dev/null)" ] ||
+      fail "$PWD/$file belongs to another account; move the kit, without that file, to a folder of your own"
+  done
+fi
 # Checked first, so that a refused job changes nothing.
 for option in "$@"; do
   case $uid$option in 0--daily | 0--cron) check_root_job "$option" ;; esac

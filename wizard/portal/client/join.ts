@@ -25,6 +25,7 @@ import { clusterNameRule, userNameRule } from '../../plan/rules.js';
 import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
 import type { InvitationProof } from '../enrolment/invitation.js';
 import { requestPortalJson } from './http.js';
+import { refusePlantedFiles } from './planted.js';
 import { readKitPortal } from './renew.js';
 
 const pollMs = 2_000;
@@ -82,6 +83,8 @@ export async function chooseKitFolder(cluster: string, name: string, target: Por
 /** @throws WizardError `usage`, `files-refused` unless the folder has no kit, or one that this one may replace */
 async function checkFolder(folder: string, name: string, target: PortalAddress): Promise<void> {
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
+  const reused = [`${name}.key`, `${name}.key.new`, 'on-renew.sh'].map((file) => join(folder, file));
+  await refusePlantedFiles([folder, ...reused]);
   const present = await listFolder(folder);
   const isOwn = await hasOwnKit(folder, name, target);
   if (isOwn || kitFilesOf(name).every((file) => !present.includes(file))) return;
@@ -110,6 +113,8 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
   const keyPath = await pendingKeyPath(folder, name);
   await ensureFolder(folder);
   if (!(await pathExists(keyPath))) await writeNewFile(keyPath, keyToPem(await generateKey('ecdsa-p256')), privateMode);
+  // Again, because another account may have been faster in creating them.
+  await refusePlantedFiles([folder, keyPath]);
   const key = publicPem(await readPrivateKey(keyPath));
   for (let told = false; ; told = true) {
     const joined: JoinResult = await requestPortalJson(
@@ -141,6 +146,7 @@ export async function joinAsJob(
   const folder = folderOf(name);
   await checkFolder(folder, name, target);
   await ensureFolder(folder);
+  await refusePlantedFiles([folder]);
   await replaceFile(join(folder, `${name}.key`), keyToPem(key), privateMode);
   await writeKit(folder, name, files);
   return kit;

@@ -7,6 +7,7 @@ import { pathExists, privateMode, removeIfPresent } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { findUserWritablePath } from '../../operations/upkeep/root-job.js';
 import { updateKitFile } from './kit-file.js';
+import { refusePlantedFiles } from './planted.js';
 
 const reloadTimeoutMs = 5 * 60_000;
 const isWindows = process.platform === 'win32';
@@ -31,6 +32,7 @@ export async function runReloadCommand(folder: string): Promise<void> {
       `the kit was renewed, but its reload command was not run as root, because another user can change ${writable}`,
       { hint: "renew as the kit's owner, or allow only root to write there" },
     );
+  await refusePlantedFiles([file], 'move the kit, without that file, to a folder of your own');
   const [shell, ...args] = isWindows ? (['cmd.exe', '/d', '/c', '.\\on-renew.cmd'] as const) : (['sh', file] as const);
   const [code] = await once(
     spawn(shell, args, { cwd: folder, stdio: ['ignore', 'inherit', 'inherit'], timeout: reloadTimeoutMs }),

@@ -1,0 +1,32 @@
+// In a shared folder such as /tmp, another account can prepare the files that a kit would use.
+
+import { lstat, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { WizardError } from '../../errors/errors.js';
+
+const writableByOthers = 0o022;
+
+/** Root may write a kit into the folder of a service, so for root an owner counts only where others can create entries. */
+async function isPlanted(path: string, uid: number): Promise<boolean> {
+  const found = await lstat(path).catch(() => undefined);
+  if (found === undefined || found.uid === uid || found.uid === 0) return false;
+  return uid !== 0 || ((await stat(dirname(path))).mode & writableByOthers) !== 0;
+}
+
+/**
+ * An account that knows the key can sign in as the user, and one that owns the folder can replace the renewal script.
+ * @throws WizardError `files-refused`
+ */
+export async function refusePlantedFiles(
+  paths: readonly string[],
+  hint = 'run this in your home folder, or choose another folder with --out',
+): Promise<void> {
+  const uid = process.geteuid?.();
+  if (uid === undefined) return;
+  for (const path of paths)
+    if (await isPlanted(path, uid))
+      throw new WizardError('files-refused', `${path} belongs to another account, so it is not safe for your kit`, {
+        path,
+        hint,
+      });
+}
