@@ -138,3 +138,18 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
   t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
   t.regex(await admin.done('deploy'), /: up to date\n/);
 });
+
+serial('a takeover installs the portal for an invitation that was created before it', async (t) => {
+  const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  await admin.done('user', 'add', 'app', '--readwrite', '/app/');
+  await admin.done('bootstrap', '--yes');
+  const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
+  t.is(invited.code, 0, invited.stderr);
+  const { terminal, code } = JSON.parse(invited.stdout);
+
+  await admin.done('deploy', '--yes');
+  t.is(await first.run('systemctl show --value --property=NRestarts quorate-portal'), '0\n');
+  await first.run(`cd /root; export QUORATE_CODE=${code}; ${terminal}`);
+  t.is(await first.run('cd /root/kim; . ./kim.env; /etc/etcd/etcdctl get /kept'), '/kept\nyes\n');
+  t.regex(await admin.done('deploy'), /: up to date\n/);
+});

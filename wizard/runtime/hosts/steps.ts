@@ -7,7 +7,8 @@ import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import { restoredFolder } from '../../workspace/layout.js';
-import type { HostStep } from '../driver.js';
+import type { ChangeScope, HostStep } from '../driver.js';
+import type { HostLayout } from '../host-layout.js';
 import { type HostContext, packFiles } from './host.js';
 import type { DeployTarget } from './inspection.js';
 
@@ -31,20 +32,43 @@ async function requireActiveTimers({ host, member }: DeployTarget): Promise<void
   });
 }
 
+async function upload(
+  layout: HostLayout,
+  target: DeployTarget,
+  paths: readonly string[],
+  restartFor: readonly ChangeScope[] = [],
+): Promise<void> {
+  const { host, files, toolsRelease } = target;
+  if (paths.includes(layout.portalUnit) && !files.has(layout.portalUnit)) await host.run('remove_portal');
+  if (paths.includes(layout.upkeepTimer) && !files.has(layout.upkeepTimer)) await host.run('remove_upkeep');
+  if (paths.includes(layout.toolsLink))
+    await (toolsRelease?.archive === undefined
+      ? host.run('remove_tools')
+      : host.send('upload_tools', await toolsRelease.archive(), [toolsRelease.id]));
+  const chosen = new Map([...files].filter(([path]) => paths.includes(path)));
+  if (chosen.size > 0) await host.send('upload_files', await packFiles(chosen), restartFor);
+  if (chosen.has(layout.upkeepTimer)) await requireActiveTimers(target);
+}
+
+/** The portal and upkeep start last, so that their failure can't leave a member half taken over. */
+async function takeOver(layout: HostLayout, target: DeployTarget): Promise<void> {
+  const { host, files, state } = target;
+  const changed = state.changes.map(({ path }) => path);
+  if (changed.includes(layout.toolsLink)) await upload(layout, target, [layout.toolsLink]);
+  const services = [layout.portalUnit, layout.upkeepTimer];
+  await host.send('take_over', await packFiles(new Map([...files].filter(([path]) => !services.includes(path)))));
+  await upload(
+    layout,
+    target,
+    services.filter((path) => files.has(path) || changed.includes(path)),
+  );
+}
+
 async function perform({ dir, layout }: HostContext, { step, target }: Task): Promise<unknown> {
-  const { host, member, files, facts, toolsRelease } = target;
+  const { host, member, facts } = target;
   switch (step.kind) {
-    case 'upload': {
-      if (step.paths.includes(layout.portalUnit) && !files.has(layout.portalUnit)) await host.run('remove_portal');
-      if (step.paths.includes(layout.upkeepTimer) && !files.has(layout.upkeepTimer)) await host.run('remove_upkeep');
-      if (step.paths.includes(layout.toolsLink))
-        await (toolsRelease?.archive === undefined
-          ? host.run('remove_tools')
-          : host.send('upload_tools', await toolsRelease.archive(), [toolsRelease.id]));
-      const chosen = new Map([...files].filter(([path]) => step.paths.includes(path)));
-      if (chosen.size > 0) await host.send('upload_files', await packFiles(chosen), step.restartFor);
-      return chosen.has(layout.upkeepTimer) && requireActiveTimers(target);
-    }
+    case 'upload':
+      return upload(layout, target, step.paths, step.restartFor);
     case 'switch-release':
       return host.run('switch_release', [step.to.id, step.canRollBack ? 'upgrade' : 'first']);
     case 'upload-data': {
@@ -73,7 +97,7 @@ async function perform({ dir, layout }: HostContext, { step, target }: Task): Pr
     case 'restart':
       return host.run('restart');
     case 'take-over':
-      return host.send('take_over', await packFiles(files));
+      return takeOver(layout, target);
     case 'stage-release':
       return assert.fail('releases are staged together');
   }
