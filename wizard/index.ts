@@ -9,8 +9,6 @@ export {
   type ClusterErrorCode,
   type Compare,
   type ConnectOptions,
-  connect,
-  deleteOperation,
   type EtcdClient,
   everything,
   type KeyRange,
@@ -19,7 +17,6 @@ export {
   type Operation,
   type Permission,
   putOperation,
-  rangeOperation,
 } from '#cluster';
 export {
   type Authority,
@@ -27,31 +24,28 @@ export {
   type CertifyRequest,
   type CreateAuthorityOptions,
   type CustomProfile,
-  createAuthority,
   type Issued,
   type IssueRequest,
   type KeyType,
   type LeafProfile,
-  openAuthority,
   PkiError,
   type PkiErrorCode,
   parseCertificateRequest,
 } from '#pki';
 export {
   type CertificateUnits,
-  certificateUnits,
   environmentFile,
   type MemberUnit,
-  memberUnit,
   type StaticPod,
-  staticPod,
   TemplateError,
   type TemplateErrorCode,
   type TlsSecret,
-  tlsSecret,
   type Variables,
 } from '#templates';
 export { WizardError } from './errors/errors.js';
+export { createAuthority, openAuthority } from './library/authority.js';
+export { connect, deleteOperation, rangeOperation } from './library/client.js';
 export { openCluster } from './library/open.js';
+export { certificateUnits, memberUnit, staticPod, tlsSecret } from './library/templates.js';
 export type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions } from './library/types.js';
 export type { Change } from './operations/apply/change.js';

@@ -12,18 +12,27 @@ import { stopCluster } from '../operations/apply/scoped/up.js';
 import { guardChange } from '../operations/guard.js';
 import { observeHealth } from '../operations/health/observe.js';
 import { summarizeHealth } from '../operations/health/summary.js';
+import { explainGrantExpiry } from '../operations/upkeep/grant-expiry.js';
 import { addUsers, authDisabledWarning, createPlanEditOptions } from '../operations/users/add.js';
 import { portalUnreachableWarning } from '../operations/users/reconcile-report.js';
 import { removeUser } from '../operations/users/remove.js';
 import { parsePlan, parsePlanText } from '../plan/parse.js';
 import { clientUrl } from '../plan/plan.js';
 import { printPlan } from '../plan/print.js';
+import { resolveEndDate } from '../plan/until.js';
 import { kitFiles, planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
 import type { Workspace } from '../workspace/workspace.js';
 import { readWorkspace, withChange, withSession } from './session.js';
-import type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions, OperationOptions } from './types.js';
+import type {
+  AddUserOptions,
+  ClientKit,
+  Cluster,
+  ClusterStatus,
+  OpenClusterOptions,
+  OperationOptions,
+} from './types.js';
 
 async function writePlan({ dir, signal }: Session, given: string | object): Promise<void> {
   const text = typeof given === 'string' ? given : printPlan(parsePlan(given, 'plan').plan);
@@ -52,11 +61,16 @@ const notRunning = (what: string, reason: string): WizardError =>
     hint: 'start the cluster with apply(), then repeat this call',
   });
 
-async function createUser(workspace: Workspace, name: string, roles: readonly string[]): Promise<ClientKit> {
+async function createUser(workspace: Workspace, name: string, options: AddUserOptions): Promise<ClientKit> {
   const { dir, report } = workspace;
-  const [{ plan, store }] = await addUsers(createPlanEditOptions(workspace), [{ name, roles, password: false }]);
+  const { roles } = options;
+  const until = resolveEndDate('until', options.until, workspace.now());
+  const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
+  const user = { name, roles, ...ends, password: false };
+  const [{ plan, store }] = await addUsers(createPlanEditOptions(workspace), [user]);
   if (!store.reached) throw notRunning(`${name} is not in the store yet`, store.reason);
   if (!store.authIsOn) report.warn(authDisabledWarning(name));
+  if (until !== undefined) await explainGrantExpiry(workspace, plan);
   const kit = kitFiles(name);
   const files = { ca: join(dir, kit.ca), cert: join(dir, kit.certificate), key: join(dir, kit.key) };
   const tls = { ca: await readText(files.ca), cert: await readText(files.cert), key: await readText(files.key) };
@@ -105,7 +119,7 @@ export async function createCluster(given: OpenClusterOptions): Promise<Cluster>
   return {
     changes: (call = {}) => read(call, readChanges),
     apply: (call = {}) => change('apply', call, applyAll),
-    addUser: (name, call) => change('user add', call, (workspace) => createUser(workspace, name, call.roles)),
+    addUser: (name, call) => change('user add', call, (workspace) => createUser(workspace, name, call)),
     removeUser: (name, call = {}) => change('user remove', call, (workspace) => dropUser(workspace, name)),
     status: (call = {}) => read(call, readStatus),
     stop: () => inTurn(() => withSession({ dir: options.dir }, {}, stopLocalProcesses)),

@@ -1,10 +1,34 @@
-import type { Cluster, OpenClusterOptions } from './types.js';
+import { usageError } from '../errors/usage.js';
+import { CallChecker, ifGiven, listOf, objectWith, optional, text, textArgument } from './options.js';
+import type { AddUserOptions, Cluster, OpenClusterOptions, OperationOptions } from './types.js';
+
+const checker = new CallChecker(usageError);
+
+const openOptions = objectWith<OpenClusterOptions>({
+  dir: text,
+  plan: optional,
+  caPassphrase: optional,
+  onWarning: optional,
+  signal: optional,
+});
+const operationOptions = ifGiven(objectWith<OperationOptions>({ signal: optional }));
+const userOptions = objectWith<AddUserOptions>({ roles: listOf(text), until: ifGiven(text), signal: optional });
+
+async function open(options: OpenClusterOptions): Promise<Cluster> {
+  // Programs that only issue certificates or connect do not load the operations.
+  const cluster = await (await import('./cluster.js')).createCluster(options);
+  checker.methods(cluster, {
+    changes: [operationOptions],
+    apply: [operationOptions],
+    addUser: [textArgument('name'), userOptions],
+    removeUser: [textArgument('name'), operationOptions],
+    status: [operationOptions],
+  });
+  return cluster;
+}
 
 /**
  * Opens the cluster in a folder. Nothing is started or changed, apart from the plan file, until `apply` is called.
- * @throws WizardError `plan-missing`, `plan-refused`
+ * @throws WizardError `usage`, `plan-missing`, `plan-refused`
  */
-export async function openCluster(options: OpenClusterOptions): Promise<Cluster> {
-  // Programs that only issue certificates or connect do not load the operations.
-  return (await import('./cluster.js')).createCluster(options);
-}
+export const openCluster = checker.async('openCluster', [openOptions], open);

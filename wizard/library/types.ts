@@ -18,6 +18,12 @@ export interface OpenClusterOptions extends OperationOptions {
   readonly onWarning?: (text: string) => void;
 }
 
+export interface AddUserOptions extends OperationOptions {
+  readonly roles: readonly string[];
+  /** When the roles end, as for `user add --until`: a date, a time with its zone, or a duration such as `30d`. */
+  readonly until?: string;
+}
+
 /** What any etcd client needs to connect as a user. It can be passed to `connect`. */
 export interface ClientKit {
   readonly endpoints: readonly string[];
@@ -51,7 +57,7 @@ export interface Cluster {
   /** Like `quorate apply --live --yes`. `left` has the changes that Quorate can't make. */
   apply(options?: OperationOptions): Promise<{ readonly applied: readonly Change[]; readonly left: readonly Change[] }>;
   /** Adds the user to the plan and the store. For a user who has these roles already, it returns the existing kit. */
-  addUser(name: string, options: OperationOptions & { readonly roles: readonly string[] }): Promise<ClientKit>;
+  addUser(name: string, options: AddUserOptions): Promise<ClientKit>;
   /** Revokes the user's certificates, and deletes the user from the store and the plan. */
   removeUser(name: string, options?: OperationOptions): Promise<void>;
   status(options?: OperationOptions): Promise<ClusterStatus>;

@@ -1,4 +1,6 @@
 import { dayMs } from '#pki';
+import { command } from '../errors/hints.js';
+import { usageError } from '../errors/usage.js';
 import { quoteValue } from '../text/shown.js';
 import type { ValidationRule } from './rules.js';
 
@@ -42,6 +44,21 @@ const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_
 export function parseDuration(text: string): number {
   const [, count, unit = ''] = /^(\d{1,5})([smhd])$/.exec(text.trim()) ?? [];
   return Number(count) * (units[unit] ?? Number.NaN);
+}
+
+/** The end date of a permanent role. */
+export const noEndDate = 'never';
+
+/** Converts the value of an option, a date or a duration, to the plan's format. @throws WizardError `usage` */
+export function resolveEndDate(option: string, until: string | undefined, now: Date): string | undefined {
+  if (until === undefined || until === noEndDate) return undefined;
+  const duration = parseDuration(until);
+  const date = Number.isNaN(duration) ? until : new Date(now.getTime() + duration).toISOString().replace(/\.\d+/, '');
+  const finding = expiryRule(date);
+  if (finding !== undefined) throw usageError(`${option}: ${finding.what}`, `${finding.hint}, 8h, 30d`);
+  if (parseExpiry(date) <= now.getTime())
+    throw usageError(`${option} ${until} is in the past`, `${command('user revoke')} ends a role now`);
+  return date;
 }
 
 interface Holder {

@@ -1,0 +1,21 @@
+import { engineFor } from '../../engine/engines.js';
+import { command } from '../../errors/hints.js';
+import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
+import type { Session } from '../../workspace/session.js';
+import { hasTimer } from './timer.js';
+
+/** Neither engine has grants that expire, so something has to run at that time. */
+export async function explainGrantExpiry({ report, dir }: Pick<Session, 'report' | 'dir'>, plan: Plan): Promise<void> {
+  if (!engineFor(plan).closesRevokedConnections)
+    report.say('watches that are open at the end date continue until their connection closes, or the members restart');
+  const fallback = hasHostUpkeep(plan) ? "the hosts' upkeep does within an hour" : 'the next quorate upkeep does';
+  if (plan.portal !== undefined)
+    report.say(`at the end date the portal revokes the role; if it is not running, ${fallback}`);
+  else if (hasHostUpkeep(plan)) report.say("the hosts' upkeep revokes the role within an hour after the end date");
+  else if (await hasTimer(plan, dir))
+    report.say('the upkeep timer revokes the role on its first run after the end date');
+  else
+    report.warn(
+      `only quorate upkeep or the portal revokes a role at its end date, and neither is set up: ${command('upkeep --install')}`,
+    );
+}
