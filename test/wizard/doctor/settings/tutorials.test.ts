@@ -1,6 +1,7 @@
 import test from 'ava';
 import { findingJson } from '../../../../wizard/doctor/finding.js';
 import { judge } from '../../../judges.js';
+import { shell } from '../../../shell.js';
 import { examine } from './examine.js';
 import { compareWithPrograms } from './tutorials.js';
 
@@ -36,4 +37,15 @@ test('a copy of a manifest that the kubelet also reads is reported', async (t) =
   });
   const copies = found.filter(({ code }) => code === 'pod-duplicate').map(({ where }) => where.split('/').at(-1));
   t.deepEqual(copies, ['etcd.yaml.bak']);
+});
+
+judge('etcd').test('doctor and etcd agree on which unquoted YAML values are strings', async (t) => {
+  for (const name of ['e1', 'E10', '-e5', '.', '1:20', '2024-01-01', '1e3', '1.5', '.5', '12', 'on']) {
+    // With a heartbeat of this length etcd exits once it has read the file.
+    const report = await examine(t, `name: ${name}\nheartbeat-interval: 900\n`);
+    const { stdout, stderr } = await shell(`etcd --config-file ${report.read[0]}`);
+    t.regex(stdout + stderr, /cannot unmarshal|--election-timeout/);
+    const isRefused = report.found.some(({ what }) => what.includes('wrong type'));
+    t.is(isRefused, (stdout + stderr).includes('cannot unmarshal'), name);
+  }
 });

@@ -1,4 +1,4 @@
-import { type Document, parseAllDocuments } from 'yaml';
+import { type Document, parseAllDocuments, type Tags } from 'yaml';
 import { asRecord } from '../../../text/input.js';
 import { type DoctorCode, doctorErrorFinding } from '../../finding.js';
 import type { SourceFile, SourceFiles } from './files.js';
@@ -6,6 +6,19 @@ import type { YamlMapping } from './launch.js';
 
 /** Allows anchors in handwritten files, but no expansion attack. */
 const maxAliasCount = 200;
+
+/** Go reads a float only if it has a digit before its exponent: `e1` and `.` are strings. */
+const goFloat =
+  /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:[eE][-+]?\d+)?$|^[-+]?\.(?:inf|Inf|INF)$|^\.(?:nan|NaN|NAN)$/;
+
+/** Adapts the types of YAML 1.1 to Go's parser, for which `1:20` and `2024-01-01` are strings as well. */
+const asInGo = (tags: Tags): Tags =>
+  tags.flatMap((each): Tags => {
+    if (typeof each === 'string' || each.collection !== undefined) return [each];
+    if (each.format === 'TIME' || each.tag.endsWith(':timestamp')) return [];
+    if (!each.tag.endsWith(':float') || each.test === undefined) return [each];
+    return [{ ...each, test: new RegExp(`(?=${goFloat.source})${each.test.source}`) }];
+  });
 
 /**
  * Parses all documents as Go programs do: the last of two equal keys counts.
@@ -20,7 +33,13 @@ export function readYamlDocuments(
   prepare?: (document: Document) => void,
 ): readonly YamlMapping[] | undefined {
   try {
-    const documents = parseAllDocuments(file.text, { version, merge: true, uniqueKeys: false, logLevel: 'error' });
+    const documents = parseAllDocuments(file.text, {
+      version,
+      customTags: asInGo,
+      merge: true,
+      uniqueKeys: false,
+      logLevel: 'error',
+    });
     const [broken] = documents.flatMap(({ errors }) => errors);
     if (broken !== undefined) throw broken;
     for (const document of documents) prepare?.(document);
