@@ -1,7 +1,6 @@
 // Checks a certificate chain as a server would present it.
 
 import type { X509Certificate } from 'node:crypto';
-import { command } from '../commands.js';
 import { buildChain } from '../x509/bundle.js';
 import {
   type AuthorityChain,
@@ -16,6 +15,7 @@ import { tryParseDer } from '../x509/der.js';
 import { basicConstraints } from '../x509/extensions.js';
 import { certificateFieldsOf } from '../x509/fields.js';
 import { nameConstraintViolations } from '../x509/name-constraints.js';
+import { renewAuthorityHint } from './dates.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
 export interface ChainOptions {
@@ -50,15 +50,13 @@ export function chainFindings(options: ChainOptions): Finding[] {
     if (now < authority.notAfter) continue;
     const at = authority === chain.authority ? caPath : path;
     const message = `the CA ${authority.commonName} expired at ${authority.notAfter.toISOString()}`;
-    findings.push(errorFinding(at, 'authority-expired', message, `replace the CA: ${command('cert rotate-ca')}`));
+    findings.push(errorFinding(at, 'authority-expired', message, renewAuthorityHint()));
   }
   // Tutorials give a CA and its certificates the same validity, moments apart.
   const first = above.find(({ notAfter }) => +notAfter + dayMs <= +leaf.notAfter);
   if (first !== undefined && now < first.notAfter) {
     const message = `valid until ${leaf.notAfter.toISOString()}, but its CA ${first.commonName} only until ${first.notAfter.toISOString()}`;
-    findings.push(
-      warningFinding(path, 'outlives-authority', message, `replace the CA before then: ${command('cert rotate-ca')}`),
-    );
+    findings.push(warningFinding(path, 'outlives-authority', message, renewAuthorityHint()));
   }
   return findings;
 }

@@ -22,12 +22,17 @@ export function renewalTime({ notBefore, notAfter }: Pick<Certificate, 'notBefor
 export const earlyRenewalTime = ({ notBefore, notAfter }: Pick<Certificate, 'notBefore' | 'notAfter'>): Date =>
   new Date(notAfter.getTime() - (notAfter.getTime() - notBefore.getTime()) / 3);
 
+export const renewAuthorityHint = (): string =>
+  `extend the CA's certificate with the same key and run ${command('cert ca-install FILE')}, or replace the CA: ${command('cert rotate-ca')}`;
+
 /** Checks the validity period. */
 export function dateFindings(leaf: Certificate, path: string, now: Date): Finding[] {
   const left = daysLeft(leaf, now);
   const at = { path, daysLeft: left } as const;
+  const hintFor = (advice: string): string =>
+    leaf.isAuthority ? renewAuthorityHint() : `${advice}: ${command('cert renew')}`;
   if (now >= leaf.notAfter) {
-    const [message, hint] = [`expired at ${leaf.notAfter.toISOString()}`, `issue it again: ${command('cert renew')}`];
+    const [message, hint] = [`expired at ${leaf.notAfter.toISOString()}`, hintFor('issue it again')];
     return [{ ...at, code: 'expired', severity: 'error', message, hint }];
   }
   if (now < leaf.notBefore) {
@@ -43,6 +48,6 @@ export function dateFindings(leaf: Certificate, path: string, now: Date): Findin
     ];
   }
   if (now < renewalTime(leaf)) return [];
-  const [message, hint] = [`expires in ${left} days`, `renew it before that: ${command('cert renew')}`];
+  const [message, hint] = [`expires in ${left} days`, hintFor('renew it before that')];
   return [{ ...at, code: 'expires-soon', severity: 'warning', message, hint }];
 }

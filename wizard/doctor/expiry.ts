@@ -17,6 +17,8 @@ import {
 } from './finding.js';
 
 const isAboutExpiry = ({ code }: DoctorFinding): boolean => code === 'expired' || code === 'expires-soon';
+const isAboutCaExpiry = ({ code }: DoctorFinding): boolean =>
+  code === 'authority-expired' || code === 'outlives-authority';
 
 function expiryFinding(entry: InventoryEntry, where: string): DoctorFinding {
   const code = entry.standing === 'expired' ? 'expired' : 'expires-soon';
@@ -57,9 +59,13 @@ export function withExpiryFindings(
     ({ kind, standing, certificate }) =>
       kind === 'ca' && standing === 'current' && certificate !== undefined && now >= caAnnouncementTime(certificate),
   );
+  const hintOf = (each: DoctorFinding): string | undefined =>
+    isAboutCaExpiry(each) ? inventory.find(({ kind }) => kind === 'ca')?.next : hints.get(each.where);
+  const withInventoryHint = (each: DoctorFinding): DoctorFinding =>
+    isAboutExpiry(each) || isAboutCaExpiry(each) ? { ...each, hint: hintOf(each) ?? each.hint } : each;
   return [
     ...announced.map((entry) => expiryFinding({ ...entry, advisory: true }, placeOf(entry))),
-    ...found.map((each) => (isAboutExpiry(each) ? { ...each, hint: hints.get(each.where) ?? each.hint } : each)),
+    ...found.map(withInventoryHint),
     ...due.filter((entry) => !reported.has(placeOf(entry))).map((entry) => expiryFinding(entry, placeOf(entry))),
     ...unknown.map((entry) => doctorInfoFinding('expiry-unknown', entry.where, describeEntry(entry))),
   ];

@@ -1,7 +1,16 @@
 // The CAs and certificates that are files in DIR.
 
 import { join, resolve } from 'node:path';
-import { authorityFiles, type Certificate, pathExists, readCertificate, readCertificates } from '#pki';
+import {
+  authorityFiles,
+  type Certificate,
+  isRoot,
+  isTokenUri,
+  pathExists,
+  readCertificate,
+  readCertificates,
+  readText,
+} from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { readCrlSerials } from '../../artifacts/reference.js';
 import { command } from '../../errors/hints.js';
@@ -9,9 +18,11 @@ import { mapConcurrent } from '../../execution/concurrent.js';
 import { hasCluster, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { adminFiles } from '../../workspace/admin-files.js';
+import { isAdopted } from '../../workspace/adoption.js';
 import { pkiFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
 import { serverCaFolder } from '../../workspace/rotation-stage.js';
 import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../renew/held.js';
+import { extendCaLine } from '../resign-ca.js';
 import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from './entry.js';
 import { unobserved } from './unobserved.js';
 
@@ -23,11 +34,33 @@ const readFile = (dir: string, where: string) =>
 export const firstToExpire = (chain: readonly Certificate[]): Certificate =>
   chain.reduce((first, each) => (each.notAfter < first.notAfter ? each : first));
 
+/** The clients of an adopted cluster have certificates that a rotation would not replace. */
+async function extendCaHint(plan: Plan, dir: string): Promise<string | undefined> {
+  const extended = join(dir, 'ca-extended.crt');
+  const advice = `extend it with the same key, then give ${extended} to its members and clients`;
+  if (await needsCaImport(plan, dir)) {
+    const certificate = join(dir, (await adminFiles(dir)).ca);
+    return `${advice}: ${extendCaLine({ certificate, key: undefined }, extended)}`;
+  }
+  const certificate = join(dir, pkiFolder, authorityFiles.certificate);
+  const key = join(dir, pkiFolder, authorityFiles.key);
+  const isKeyInFile = await readText(key).then(
+    (text) => !isTokenUri(text),
+    () => false,
+  );
+  if (!isKeyInFile) return undefined;
+  const lines = [extendCaLine({ certificate, key }, extended), command('cert ca-install', extended), command('apply')];
+  return `${advice}: ${lines.join(' && ')}`;
+}
+
 async function replaceCaHint(plan: Plan, chain: readonly Certificate[], { dir }: InventoryContext): Promise<string> {
   if (plan.pki.authority === 'offline-root')
     return `renew its certificate with the offline root, then run ${command('cert ca-install FILE --root FILE')}`;
   if (!runtimeFor(plan).layout.hasMemberFiles) return 'replace the CA with the tool that runs the members';
   if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
+  const isAdoptedRoot = chain.length === 1 && chain.every(isRoot) && (await isAdopted(dir));
+  const extension = isAdoptedRoot ? await extendCaHint(plan, dir) : undefined;
+  if (extension !== undefined) return extension;
   const isCompanyCa = chain.length > 1 && !(await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate)));
   return isCompanyCa
     ? `${command('cert rotate-ca --cert FILE --key FILE --root FILE')}, or ${command('cert ca-request')}`

@@ -9,7 +9,7 @@ import { judge } from '../../../judges.js';
 import { OpensslCa } from '../../../openssl-ca.js';
 import { freePorts } from '../../../ports.js';
 import { inKit } from '../../../shell.js';
-import { main, runHere } from './quorate.js';
+import { main, runHere, runHint } from './quorate.js';
 import { answer, choose, openPane } from './tmux.js';
 
 const execute = promisify(execFile);
@@ -78,6 +78,23 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   const list = join(dir, 'members/default/etc/quorate-crl/ca.crl.der');
   const { stdout } = await execute('openssl', ['crl', '-inform', 'DER', '-in', list, '-noout', '-text']);
   t.deepEqual([...(stdout.match(/(?<=Serial Number: )\w+/g) ?? [])].sort(), serials.sort());
+});
+
+test('the hint for an adopted CA near its end extends it, and existing certificates stay valid', async (t) => {
+  const { ca, endpoint, dir } = await startTutorialEtcd(t);
+  const shorten = 'x509 -in ca.crt -signkey ca.key -days 20 -out ca.crt';
+  await execute('openssl', shorten.split(' '), { cwd: ca.folder });
+  const adopt = ['adopt', '--endpoints', endpoint, '--cacert', ca.path('ca.crt'), '--ca-key', ca.path('ca.key')];
+  await runHere([...adopt, '--dir', dir]);
+  const { stdout } = await runHere(['doctor', '--dir', dir], 15);
+  t.notRegex(stdout, /rotate-ca/);
+  const [, line = 'false'] = /next: extend it with the same key.*?: (.*)/.exec(stdout) ?? [];
+  const followed = await runHint(line);
+  t.is(followed.code, 0, stdout + followed.stderr);
+  const inHalfAYear = String(Math.round(Date.now() / 1000) + 180 * 86_400);
+  const trust = ['-attime', inHalfAYear, '-CAfile', join(dir, 'ca-extended.crt')];
+  await execute('openssl', ['verify', ...trust, ca.path('server.crt')]);
+  t.notRegex((await runHere(['doctor', '--dir', dir], 15)).stdout, /extend it|rotate-ca/);
 });
 
 test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existing client keeps access", async (t) => {
