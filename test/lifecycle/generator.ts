@@ -1,43 +1,21 @@
-import { Arbitrary, type Random, Stream, Value } from 'fast-check';
+import { type Random, Value } from 'fast-check';
 import { type Engine, initialModel, type Model } from './model.js';
 import type { Args, Operation } from './operations/operation.js';
 import { type OperationName, operations, operationsOn, possibleSteps, type Sequence, type Step } from './sequence.js';
 import type { SiteKind } from './site.js';
+import { chance, pick, pickWeighted, StepsArbitrary } from './steps-arbitrary.js';
+import type { RandomOptions } from './trials.js';
 
-export interface GeneratorOptions {
+export interface GeneratorOptions extends RandomOptions<Sequence> {
   readonly engine: Engine;
   readonly site: SiteKind;
-  readonly length: number;
   /** Whether some sequences begin on the previous release. */
   readonly upgrades: boolean;
-  /** Operations, or `kill`, to leave out: a search for the next bug gets past the known ones. */
-  readonly without?: readonly string[];
-  /** An operation that takes every third step, from the second on, where it is possible. */
-  readonly focus?: string | undefined;
-  /** How many steps of a sequence ran before it failed: the others need not be tried again. */
-  readonly stepsRun?: (sequence: Sequence) => number | undefined;
 }
 
 /** Leaves most of a sequence to the current build. */
 const maxReleasedSteps = 4;
 const maxKillAt = 48;
-
-const chance = (random: Random, probability: number): boolean => random.nextDouble() < probability;
-
-function pick<Item>(random: Random, items: readonly Item[]): Item {
-  const item = items[random.nextInt(0, items.length - 1)];
-  if (item === undefined) throw new Error('nothing to pick from');
-  return item;
-}
-
-function pickWeighted<Item>(random: Random, items: readonly Item[], weightOf: (item: Item) => number): Item {
-  let rest = random.nextDouble() * items.reduce((sum, item) => sum + weightOf(item), 0);
-  for (const item of items) {
-    rest -= weightOf(item);
-    if (rest < 0) return item;
-  }
-  return pick(random, items);
-}
 
 function pickArgs(random: Random, { choices, extras }: Operation, model: Model): Args {
   const groups = extras?.(model).filter((group) => group.length > 0 && chance(random, 0.5)) ?? [];
@@ -63,11 +41,11 @@ function candidates(site: SiteKind, model: Model, position: number): OperationNa
  * Sequences in which every step is possible. Each sequence favours a random third of the operations, so that those meet more often
  * than they would by chance (Groce et al., "Swarm Testing", 2012).
  */
-export class SequenceArbitrary extends Arbitrary<Sequence> {
+export class SequenceArbitrary extends StepsArbitrary<Sequence> {
   readonly #options: GeneratorOptions;
 
   constructor(options: GeneratorOptions) {
-    super();
+    super(options.stepsRun);
     this.#options = options;
   }
 
@@ -102,38 +80,8 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
     return new Value({ setup, steps }, undefined);
   }
 
-  canShrinkWithoutContext(_value: unknown): _value is Sequence {
-    return false;
-  }
-
-  /** The context is the position from which steps are still to be tried without: a run takes too long to begin again each time. */
-  shrink(sequence: Sequence, context: unknown): Stream<Value<Sequence>> {
-    return new Stream(this.#simpler(sequence, typeof context === 'number' ? context : 0));
-  }
-
-  *#simpler(sequence: Sequence, from: number): IterableIterator<Value<Sequence>> {
-    const { setup } = sequence;
-    const steps = sequence.steps.slice(0, this.#options.stepsRun?.(sequence));
-    const value = (simpler: readonly Step[], position: number) =>
-      new Value({ setup, steps: possibleSteps(setup, simpler) }, position);
-    for (let position = from; position < steps.length; position += 1) {
-      if (position + 3 < steps.length) yield value(steps.toSpliced(position, 3), position);
-      yield value(steps.toSpliced(position, 1), position);
-      const { killAt, ...whole } = steps[position] as Step;
-      if (killAt !== undefined) yield value(steps.with(position, whole), position + 1);
-    }
-  }
-}
-
-/** The ordered pairs of operations in the sequences: `adjacent` ones, and those with any number of steps between them. */
-export function pairsOf(sequences: readonly Sequence[]): { adjacent: number; anyDistance: number } {
-  const adjacent = new Set<string>();
-  const anyDistance = new Set<string>();
-  for (const { steps } of sequences)
-    for (const [position, first] of steps.entries())
-      for (const [distance, second] of steps.slice(position + 1).entries()) {
-        anyDistance.add(`${first.name} ${second.name}`);
-        if (distance === 0) adjacent.add(`${first.name} ${second.name}`);
-      }
-  return { adjacent: adjacent.size, anyDistance: anyDistance.size };
+  protected withPossibleSteps = ({ setup, steps }: Sequence): Sequence => ({
+    setup,
+    steps: possibleSteps(setup, steps),
+  });
 }

@@ -37,7 +37,9 @@ export interface OperatorListener {
   failed(output: Output): Promise<'repaired' | 'partial' | 'failed'>;
 }
 
-interface RunOptions {
+type OperatorSite = Pick<Site, 'onAdminMachine' | 'runCommand' | 'deployArgs'>;
+
+export interface RunOptions {
   readonly dir?: string;
   readonly environment?: NodeJS.ProcessEnv;
   readonly killable?: boolean;
@@ -61,10 +63,10 @@ export class Operator {
   killAt: number | undefined;
   kills = 0;
   readonly transcript: string[] = [];
-  readonly #site: Site;
+  readonly #site: OperatorSite;
   readonly #listener: OperatorListener;
 
-  constructor(dir: string, bin: string, site: Site, listener: OperatorListener) {
+  constructor(dir: string, bin: string, site: OperatorSite, listener: OperatorListener) {
     this.dir = dir;
     this.main = bin;
     this.#site = site;
@@ -218,4 +220,4 @@ export class Operator {
   }
 }
 
-const lastLines = ({ stderr }: Output): string => stderr.trim().split('\n').slice(-3).join(' | ');
+export const lastLines = ({ stderr }: Output): string => stderr.trim().split('\n').slice(-3).join(' | ');

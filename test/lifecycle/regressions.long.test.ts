@@ -1,9 +1,9 @@
 import { type Judge, judge } from '../judges.js';
 import { onServers } from '../servers/servers.js';
-import { runSequence } from './run.js';
-import { currentBuilds, describeFailure } from './search.js';
+import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
+import { describeFailure } from './trials.js';
 
 // Sequences that violated an invariant.
 
@@ -13,8 +13,9 @@ function replay(site: SiteKind, title: string, text: string): void {
   needs[site].serial(`${title}: ${site}`, async (t) => {
     t.timeout(900_000);
     const sequence = parseSequence(text);
-    const result = await runSequence(sequence, site, await currentBuilds());
-    t.is(result.failure?.kind, undefined, describeFailure({ sequence, result }, site));
+    const subject = ownClusters(site, await currentBuilds());
+    const result = await subject.run(sequence);
+    t.is(result.failure?.kind, undefined, describeFailure(subject, { sequence, result }));
   });
 }
 

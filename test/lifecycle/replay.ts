@@ -1,9 +1,9 @@
 import type { Judge } from '../judges.js';
 import { main } from '../wizard/cli/commands/quorate.js';
-import { runSequence } from './run.js';
-import { currentBuilds, describeFailure } from './search.js';
+import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
+import { expectToPass } from './trials.js';
 import type { WrittenSequence } from './written.js';
 
 export function testSequence(needs: Judge, site: SiteKind, { title, text }: WrittenSequence): void {
@@ -12,9 +12,6 @@ export function testSequence(needs: Judge, site: SiteKind, { title, text }: Writ
     const sequence = parseSequence(text);
     // The previous release has to be built first.
     const builds = sequence.setup.released ? await currentBuilds() : { underTest: main, released: '' };
-    const result = await runSequence(sequence, site, builds);
-    if (result.failure !== undefined) t.log(result.failure.transcript);
-    t.is(result.failure?.kind, undefined, describeFailure({ sequence, result }, site));
-    t.deepEqual(result.excused, []);
+    await expectToPass(t, ownClusters(site, builds), sequence);
   });
 }

@@ -34,8 +34,8 @@ export const operationNames = Object.keys(operations) as OperationName[];
 export const operationsOn = (site: SiteKind): OperationName[] =>
   operationNames.filter((name) => (operations[name].site ?? site) === site);
 
-export interface Step {
-  readonly name: OperationName;
+export interface Step<Name extends string = OperationName> {
+  readonly name: Name;
   readonly args: Args;
   /** Kills the step's commands before this side effect, counted from 1: kill-hook.ts. */
   readonly killAt?: number;
@@ -46,20 +46,26 @@ export interface Sequence {
   readonly steps: readonly Step[];
 }
 
-export const formatStep = ({ name, args, killAt }: Step): string =>
+export const formatStep = ({ name, args, killAt }: Step<string>): string =>
   [name, ...args, ...(killAt === undefined ? [] : [`kill@${killAt}`])].join(' ');
 
 /** `etcd 3: invite bob root; save; remove-user bob kill@4; restore` */
 export const formatSequence = ({ setup, steps }: Sequence): string =>
   `${setup.engine} ${setup.members}${setup.hosts === undefined ? '' : `/${setup.hosts}`}${setup.portal ? ' portal' : ''}${setup.sso ? ' sso' : ''}${setup.released ? ' released' : ''}: ${steps.map(formatStep).join('; ')}`;
 
-function parseStep(text: string): Step {
+function parseStep<Name extends string>(text: string, names: readonly Name[]): Step<Name> {
   const [, words = '', killAt] = /^(.*?)(?: kill@(\d+))?$/.exec(text.trim()) ?? [];
   const [first, ...args] = words.split(/\s+/);
-  const name = operationNames.find((known) => known === first);
-  if (name === undefined) throw new Error(`unknown step "${text.trim()}"; there are ${operationNames.join(', ')}`);
+  const name = names.find((known) => known === first);
+  if (name === undefined) throw new Error(`unknown step "${text.trim()}"; there are ${names.join(', ')}`);
   return killAt === undefined ? { name, args } : { name, args, killAt: Number(killAt) };
 }
+
+export const parseSteps = <Name extends string>(text: string, names: readonly Name[]): Step<Name>[] =>
+  text
+    .split(';')
+    .filter((step) => step.trim() !== '')
+    .map((step) => parseStep(step, names));
 
 /** Reads what `formatSequence` writes. */
 export function parseSequence(text: string): Sequence {
@@ -74,10 +80,7 @@ export function parseSequence(text: string): Sequence {
     sso: sso !== undefined,
     released: released !== undefined,
   };
-  const steps = rest
-    .split(';')
-    .filter((step) => step.trim() !== '')
-    .map(parseStep);
+  const steps = parseSteps(rest, operationNames);
   const possible = possibleSteps(setup, steps);
   const impossible = steps.find((step) => !possible.includes(step));
   if (impossible !== undefined)
