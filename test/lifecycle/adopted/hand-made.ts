@@ -48,6 +48,8 @@ export class HandMadeCluster {
   /** The file of --client-crl-file. */
   readonly crlFile: string;
   readonly serverCa: string;
+  /** Its key, in a folder that Quorate is not told about. */
+  readonly serverCaKey: string;
   /** The CA that signs clients. If its key is `missing`, it is in a folder that Quorate is not told about. */
   readonly clientCa: { readonly certificate: string; readonly key: string };
   /** The administrator, who is root. With auth by password, the common name is `admin`, which is no user. */
@@ -74,6 +76,7 @@ export class HandMadeCluster {
     this.pki = join(folder, 'etc/pki');
     this.crlFile = join(this.pki, 'clients.crl');
     this.serverCa = join(this.pki, 'ca.crt');
+    this.serverCaKey = join(folder, 'vault', setup.ca === 'separate' ? 'servers' : 'clients', 'ca.key');
     const clientCa = join(this.pki, setup.ca === 'separate' ? 'client-ca' : 'ca');
     this.clientCa = {
       certificate: `${clientCa}.crt`,
@@ -166,7 +169,8 @@ export class HandMadeCluster {
 
   /** The command with which its administrator adopts it. With separate CAs, `cert ca-import` has to follow. */
   adoption(): { readonly args: readonly string[]; readonly environment: NodeJS.ProcessEnv } {
-    const { auth, ca, key, certificates } = this.setup;
+    const { auth, ca, key } = this.setup;
+    const { certificates } = this.flags;
     const givesKey = key === 'held' && ca !== 'separate';
     const givesCertificate = !givesKey && (certificates !== 'ignored' || ca === 'separate');
     const args = ['adopt', '--endpoints', this.endpoints.join(','), '--cacert', this.serverCa];

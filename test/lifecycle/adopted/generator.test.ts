@@ -1,0 +1,58 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { AdoptedArbitrary } from './generator.js';
+import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
+import { possibleSetups, type Setup, wordsOf } from './setup.js';
+import { longSequences, quickSequences } from './written.js';
+
+const random = new AdoptedArbitrary({ length: 12 });
+const sample = fc.sample(random, { seed: 1, numRuns: 200 });
+const written = [...quickSequences, ...longSequences].map(({ text }) => parseSequence(text));
+
+const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);
+
+function pairsIn(setup: Setup): string[] {
+  const words = wordsOf(setup);
+  return words.flatMap((first, at) => words.slice(at + 1).map((second) => `${first} ${second}`));
+}
+
+const allPairs = [...new Set(possibleSetups.flatMap(pairsIn))];
+
+test('the only pairs of choices that are not possible are those where etcd ignores the common names that sign in', (t) => {
+  // Three choices with three values, and three with two.
+  t.is(allPairs.length, 3 * 3 * 3 + 9 * 3 * 2 + 3 * 2 * 2 - 2);
+  t.false(allPairs.includes('certificates=trusted auth=certificate'));
+  t.false(allPairs.includes('certificates=ignored auth=certificate'));
+});
+
+for (const [kind, sequences] of Object.entries({ written, random: sample })) {
+  test(`${kind} sequences have every possible pair of choices`, (t) => {
+    const covered = new Set(sequences.flatMap(({ setup }) => pairsIn(setup)));
+    t.deepEqual(
+      allPairs.filter((pair) => !covered.has(pair)),
+      [],
+    );
+  });
+
+  test(`${kind} sequences contain every operation`, (t) => {
+    t.deepEqual([...new Set(sequences.flatMap(namesIn))].toSorted(), operationNames.toSorted());
+  });
+}
+
+test('a generated sequence can be replayed from its text', (t) => {
+  for (const sequence of sample) t.deepEqual(parseSequence(formatSequence(sequence)), sequence);
+});
+
+test('a failing sequence shrinks to the steps that matter', (t) => {
+  const hasNoBug = (sequence: Sequence): boolean => !/remove.*grant/.test(namesIn(sequence).join(' '));
+  const { counterexample } = fc.check(fc.property(random, hasNoBug), { seed: 1 });
+  t.deepEqual(counterexample?.map(namesIn), [['adopt', 'remove', 'grant']]);
+});
+
+test('a sequence with an impossible cluster or step is refused', (t) => {
+  t.throws(() => parseSequence('adopted 1 certificates=ignored auth=certificate: adopt'), {
+    message: /not a possible/,
+  });
+  t.throws(() => parseSequence('adopted 1 auth=token: adopt'), { message: /not a possible cluster/ });
+  t.throws(() => parseSequence('adopted 1: adopt; down 0'), { message: /"down 0" is not possible/ });
+});
