@@ -70,8 +70,17 @@ if [ -n "$typed" ]; then
   sed "s|=\"[\$]PWD\"/|=$replacement/|" "$kit/$name.env" >"$work/settings"
   mv "$work/settings" "$kit/$name.env"
 fi
+# A device is named by the first 80 bits of its key's SHA-256.
+earlier=
+if [ -f "$folder/$name.key" ] && ! cmp -s "$folder/$name.key" "$work/key"; then
+  earlier=$(openssl pkey -in "$folder/$name.key" -pubout -outform DER | openssl dgst -sha256 | sed 's/.* //' | cut -c1-20)
+fi
 mv -f "$kit"/* "$folder"
 rm -r "$work"
+if [ -n "$earlier" ]; then
+  echo "warning: copies of the earlier kit keep working and renewing, unless its device is revoked" >&2
+  echo "hint: ask an administrator to run: quorate device revoke $earlier" >&2
+fi
 echo "your key and certificate are in $PWD/$folder; to use $cluster as $name:"
 echo "  cd $folder && . ./$name.env"
 [ ! -e "$folder/renew.sh" ] || echo "  sh renew.sh --daily    # renews the certificate automatically; without this it expires within days"

@@ -18,6 +18,7 @@ import {
   replaceFile,
   writeNewFile,
 } from '#pki';
+import { deviceIdOf } from '../../access/records/devices.js';
 import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
 import { clusterOfSettings, kitFolderName } from '../../operations/users/kit-name.js';
@@ -101,6 +102,12 @@ async function pendingKeyPath(folder: string, name: string): Promise<string> {
   const [key, next] = [join(folder, `${name}.key`), join(folder, `${name}.key.new`)];
   return (await pathExists(next)) || (await pathExists(join(folder, `${name}.crt`))) ? next : key;
 }
+
+/** The device of the kit in a folder; undefined without a readable certificate. */
+export const readDeviceId = (folder: string, name: string): Promise<string | undefined> =>
+  readText(join(folder, `${name}.crt`))
+    .then((pem) => deviceIdOf(createPublicKey(pem)))
+    .catch(() => undefined);
 
 /** Whether an earlier attempt has left a key here. */
 export const hasPendingKey = async (folder: string, name: string): Promise<boolean> =>

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathExists } from '#pki';
 import { WizardError } from '../../../errors/errors.js';
+import { command, withoutCaller } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../operations/portal/contact.js';
 import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
@@ -10,6 +11,7 @@ import {
   hasPendingKey,
   joinAsJob,
   joinCluster,
+  readDeviceId,
   submitInvitationCode,
 } from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
@@ -54,6 +56,7 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
   const waiting = (fingerprint: string): void =>
     terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
   const replaces = await pathExists(join(folder, `${name}.crt`));
+  const earlierDevice = await readDeviceId(folder, name);
   const kit = await joinCluster({
     target,
     id,
@@ -66,6 +69,10 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
   });
   await settle(folder);
   if (replaces) terminal.say('replaced your earlier kit');
+  if (earlierDevice !== undefined && earlierDevice !== (await readDeviceId(folder, name))) {
+    terminal.warn('copies of the earlier kit keep working and renewing, unless its device is revoked');
+    terminal.hint(`ask an administrator to run: ${withoutCaller(() => command('device revoke', earlierDevice))}`);
+  }
   const connected = await testConnection(context, folder, cluster);
   if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
   else terminal.result(folder);
