@@ -62,6 +62,23 @@ const isOfKubeadm = ({ cluster }: Plan, path: string): boolean =>
 const readSigningCertificate = async (dir: string): Promise<Certificate | undefined> =>
   (await readKnownChains(dir)).find(({ folder }) => folder === pkiFolder)?.certificate;
 
+/** The certificates of these CAs that are beside those of an adopted cluster's known clients, or in `folders`. */
+export async function findExistingCertificates(
+  plan: Plan,
+  dir: string,
+  cas: readonly Certificate[],
+  folders: readonly string[] = [],
+): Promise<readonly FoundCertificate[]> {
+  const found: FoundCertificate[] = [];
+  for (const path of await listCandidates(dir, folders)) {
+    const chain = await readCertificates(path).catch(() => undefined);
+    if (chain === undefined || chain[0].isAuthority || isOfKubeadm(plan, path)) continue;
+    if (cas.some((ca) => descendsFrom(chain, ca)))
+      found.push({ certificate: chain[0], profile: profileOf(plan, chain[0]), path });
+  }
+  return found;
+}
+
 /**
  * Records the certificates that are beside those of an adopted cluster's known clients. Safe to repeat.
  * @returns those that the ledger lacked
@@ -74,12 +91,7 @@ export async function recordFoundCertificates(
 ): Promise<readonly FoundCertificate[]> {
   const ca = (await isAdopted(dir)) ? await readSigningCertificate(dir) : undefined;
   if (ca === undefined) return [];
-  const found: FoundCertificate[] = [];
-  for (const path of await listCandidates(dir, folders)) {
-    const chain = await readCertificates(path).catch(() => undefined);
-    if (chain === undefined || chain[0].isAuthority || isOfKubeadm(plan, path)) continue;
-    if (descendsFrom(chain, ca)) found.push({ certificate: chain[0], profile: profileOf(plan, chain[0]), path });
-  }
+  const found = await findExistingCertificates(plan, dir, [ca], folders);
   return withDirLedger({ dir }, (ledger) => recordFound(ledger, found, now));
 }
 

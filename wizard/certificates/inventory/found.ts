@@ -1,13 +1,17 @@
 // Certificates that an imported CA has issued without Quorate. Their keys are not in DIR, and nothing renews them.
 
+import { join } from 'node:path';
 import type { Certificate, Ledger, LedgerEntry } from '#pki';
 import { dayMs, haveSameKey, isNonRegularFile, readCertificates } from '#pki';
 import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { kitUsersOf } from '../../plan/plan.js';
+import { quoteIfNeeded } from '../../text/shown.js';
+import { adminFiles } from '../../workspace/admin-files.js';
+import { findExistingCertificates } from '../earlier.js';
 import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
-import type { Observation } from './entry.js';
+import type { InventoryContext, InventoryEntry, Observation } from './entry.js';
 import { parseValidity } from './entry.js';
 
 /** Whatever its lifetime, because a person has to replace it. */
@@ -60,4 +64,35 @@ export async function observeFound(
     ];
   });
   return observed.flat();
+}
+
+/**
+ * Until the CA is imported there is no ledger, so the clients' files are read each time.
+ * @param known the entries of DIR, which has a copy of the administrator's certificate
+ */
+export async function observeUnrecorded(
+  plan: Plan,
+  { dir, now }: InventoryContext,
+  known: readonly InventoryEntry[],
+): Promise<Observation[]> {
+  const cas = await readCertificates(join(dir, (await adminFiles(dir)).ca)).catch(() => []);
+  const serials = new Set(known.map(({ certificate }) => certificate?.serial));
+  const observed: Observation[] = [];
+  for (const { certificate, profile, path } of await findExistingCertificates(plan, dir, cas)) {
+    const { serial, commonName, notAfter } = certificate;
+    // Members' certificates are observed at their ports. One that expired long ago has no client.
+    if (profile === 'server' || serials.has(serial) || +notAfter + noticeMs < +now()) continue;
+    serials.add(serial);
+    observed.push({
+      kind: 'single',
+      name: `client/${quoteIfNeeded(commonName)}/${serial}`,
+      title: `the certificate of ${quoteIfNeeded(commonName)} (${path})`,
+      where: path,
+      certificate,
+      dueFrom: new Date(+notAfter - noticeMs),
+      renewedBy: 'administrator',
+      next: 'renew that file with the tool that issued it, or remove it if it is no longer used',
+    });
+  }
+  return observed;
 }

@@ -8,6 +8,7 @@ import { observeDevices } from './devices.js';
 import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from './entry.js';
 import { observeAdoptedClient, observeCas, observePortalFiles, readFileEntries } from './files.js';
 import { observeControlPlane, observeForeignMember } from './foreign.js';
+import { observeUnrecorded } from './found.js';
 import { observeLedger } from './ledger.js';
 import { observeOwnMembers, observePortal } from './served.js';
 
@@ -64,7 +65,8 @@ export async function collectInventory(
   ];
   // Not concurrently: reading a large ledger would use up the timeouts of the handshakes.
   const live = only === 'dir' ? [] : await observeLive(plan, context, files, mayAsk);
-  const recorded = lacksCa || only === 'live' ? [] : await observeLedger(plan, context, files);
+  const observeOthers = lacksCa ? observeUnrecorded : observeLedger;
+  const recorded = only === 'live' ? [] : await observeOthers(plan, context, files);
   signal.throwIfAborted();
   const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
   return [
