@@ -3,7 +3,7 @@ import { rootUserAndRole } from '../plan/plan.js';
 import { quoteIfNeeded } from '../text/shown.js';
 import { desiredAccess } from './desired/desired.js';
 import type { AccessFacts } from './desired/facts.js';
-import { isOfPortal } from './desired/user.js';
+import { hasEnded, isOfPortal } from './desired/user.js';
 import type { NewAccessEvent } from './history/events.js';
 import { arePermissionsEqual, subtractPermissions } from './rights.js';
 import { type AccessPhase, planAccessPhases } from './steps.js';
@@ -33,8 +33,11 @@ export function planAccess(facts: AccessFacts, prune = false, operator?: string)
     const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
     throw new WizardError('locked-out', what, { hint });
   }
+  const ended = new Map(
+    users.map(({ name, grants }) => [name, grants.flatMap((grant) => (hasEnded(grant, facts.now) ? grant.role : []))]),
+  );
   return {
-    changes: accessChanges(live, { roles: new Set(plan?.roles.keys()), users: owned }, wanted),
+    changes: accessChanges(live, { roles: new Set(plan?.roles.keys()), users: owned, ended }, wanted),
     phases: planAccessPhases(live, wanted),
     decisions,
     unowned: [...live.users.keys()].filter((name) => !owned.has(name)),
@@ -57,6 +60,8 @@ const removed = (lines: readonly string[]): string[] => lines.map((line) => `- $
 interface Declared {
   readonly roles: ReadonlySet<string>;
   readonly users: ReadonlySet<string>;
+  /** By user, the roles whose end date has passed. */
+  readonly ended: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Compares all roles and users of the cluster and of the plan. */
@@ -92,7 +97,14 @@ function userChangeOf(name: string, live: UsersAndRoles, declared: Declared, wan
   if (!live.users.has(name)) return { ...base, ...missing, diff: added(roles(goal, [])) };
   const diff = [...added(roles(goal, has)), ...removed(roles(has, goal))];
   if (diff.length === 0) return { ...base, ...kept(declared.users.has(name)) };
-  return { ...base, action: 'change', because: 'roles differ from the plan', diff };
+  const overdue = declared.ended.get(name)?.filter((role) => has.includes(role) && !goal.includes(role)) ?? [];
+  return { ...base, action: 'change', because: describeRoleDifference(overdue, diff.length), diff };
+}
+
+function describeRoleDifference(overdue: readonly string[], differences: number): string {
+  if (overdue.length === 0) return 'roles differ from the plan';
+  const ended = `access as ${overdue.map(quoteIfNeeded).join(', ')} has ended, but is still in effect`;
+  return overdue.length === differences ? ended : `${ended}, and other roles differ from the plan`;
 }
 
 const missing = { action: 'create', because: 'missing in the cluster' } as const;
