@@ -2,9 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError } from '#cluster';
 import { readWaitingRequests } from '../../access/records/decisions.js';
 import type { PortalContext } from '../context.js';
+import { RecentResult } from './recent-result.js';
 
-/** Any client may read the metrics, which must not load the store. */
-const cacheMs = 5_000;
 /** A scrape that timed out with the store would report the portal as down. */
 const storeWaitMs = 3_000;
 
@@ -13,17 +12,15 @@ const gauge = (name: string, value: number): string => `# TYPE ${name} gauge\n${
 /** The portal's metrics, in Prometheus' text format. */
 export class PortalMetrics {
   readonly #context: PortalContext;
-  #latest: { readonly at: number; readonly text: Promise<string> } | undefined;
+  readonly #stored = new RecentResult<string>();
 
   constructor(context: PortalContext) {
     this.#context = context;
   }
 
   async render(): Promise<string> {
-    const at = this.#context.now().getTime();
-    if (this.#latest === undefined || Math.abs(at - this.#latest.at) >= cacheMs)
-      this.#latest = { at, text: this.#readFromStore() };
-    const stored = await Promise.race([this.#latest.text, delay(storeWaitMs, '', { ref: false })]);
+    const text = this.#stored.get(this.#context.now(), () => this.#readFromStore());
+    const stored = await Promise.race([text, delay(storeWaitMs, '', { ref: false })]);
     return gauge('process_start_time_seconds', Math.floor(performance.timeOrigin / 1000)) + stored;
   }
 

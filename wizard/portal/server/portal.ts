@@ -18,6 +18,7 @@ import { RenewalService } from '../renewal.js';
 import { type ConnectedStore, StoreConnection } from '../store-connection.js';
 import { AdminAuthenticator } from './administrators.js';
 import { PortalMetrics } from './metrics.js';
+import { RecentResult } from './recent-result.js';
 
 interface PortalOptions {
   /** The portal's files. */
@@ -62,6 +63,8 @@ export class Portal implements PortalContext {
   readonly renewals: RenewalService;
   readonly administrators: AdminAuthenticator;
   readonly metrics = new PortalMetrics(this);
+  /** The page lists the permissions of roles, and etcd writes a Raft entry for each role that is read. */
+  readonly requestPage = new RecentResult<string>();
   readonly now: () => Date;
   readonly log: Log;
   /** Set only if the plan configures them. */

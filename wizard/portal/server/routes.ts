@@ -138,7 +138,8 @@ export const routes: Routes = {
     jsonResponse(await portal.enrolment.enter(id, z.string().parse(body.code))),
   'POST /join/*/certificate': async (request) => jsonResponse(await join(request)),
   'POST /join/*/kit': async (request) => joinedArchive(await join(request)),
-  'GET /request': async ({ portal }) => htmlResponse(await requestPage(portal)),
+  'GET /request': async ({ portal }) =>
+    htmlResponse(await portal.requestPage.get(portal.now(), () => requestPage(portal), portal.files)),
   'POST /request': askForAccess,
   [`POST ${roleRequestPath}`]: askForRole,
   'GET /jobs/script': ({ portal }) =>
