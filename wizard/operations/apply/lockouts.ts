@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
-import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress } from '../../plan/address.js';
+import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
 import { memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import type { LiveMembers } from '../members/live.js';
@@ -33,7 +34,10 @@ async function findDroppedNames(
 async function findLockout(workspace: Workspace, member: Member, { list = [] }: LiveMembers): Promise<Change[]> {
   const { name, clientPort } = member;
   const listed = listEntryOf(list, member)?.clientUrls ?? [];
-  const [only] = listed.length === 1 ? listed : [];
+  // An adopted member may advertise 0.0.0.0 or localhost. Its kits have the address at which it was reached.
+  const isAdopted = (await adoptedMembers(workspace.dir))?.has(name) === true;
+  const isUsable = (host: string): boolean => !isUnspecified(host) && !(isAdopted && isLoopback(host));
+  const [only] = listed.length === 1 ? listed.filter((each) => isUsable(hostOfUrl(new URL(each)))) : [];
   const url = new URL(only ?? clientUrl(await withWrittenAddress(workspace.dir, member)));
   const change = automaticChange('member', 'change', `address of ${name}`, `clients connect to ${clientUrl(member)}`);
   const resend = 'send the users their updated kits';

@@ -41,6 +41,16 @@ async function adoptMember(t: ExecutionContext, advertised: string) {
   return { ca, run };
 }
 
+for (const advertised of ['0.0.0.0', '127.0.0.1'])
+  test(`kits of a member that advertises ${advertised} are not reported as locked out`, async (t) => {
+    const { ca, run } = await adoptMember(t, advertised);
+    await run('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
+    t.is((await run('apply')).code, 0);
+    const { output } = await run('status');
+    t.regex(output, /leader/);
+    t.notRegex(output, /kits .*locked out/);
+  });
+
 test("a client's expiry is reported without the CA's key, until its file is renewed", async (t) => {
   const { ca, run } = await adoptMember(t, '127.0.0.2');
   const expiry = /certificate of patroni \(.*certs\/patroni\.crt\) expires/;
