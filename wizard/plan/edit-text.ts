@@ -16,6 +16,7 @@ import {
   formatListItem,
   listAt,
   relocateAnchors,
+  startBlockList,
   withField,
   withFlowMap,
 } from './yaml-cuts.js';
@@ -177,6 +178,7 @@ function withItem<Item extends { readonly name: string }>(text: string, path: Pa
           text.slice(0, at) + dash + entry + text.slice(at),
     ),
     () => appendFlowItem(text, listAt(readYaml(text).document, path), entry),
+    () => startBlockList(text, path, entry),
     () => withField(text, path, [item]),
   ];
   const wanted = changed(readYamlValue(text), path, (items) => [...items, item]);

@@ -85,6 +85,21 @@ export function appendBlockItem(text: string, items: YAMLSeq | undefined, item: 
   return applyCuts(text, [{ from: at, to: at, text: `${newlineOf(text)}${indentOf(text, items)}- ${item}` }]);
 }
 
+/** Turns `[]` into a block sequence with one item, so that each later item gets a line too; undefined for another node. */
+export function startBlockList(text: string, path: readonly string[], item: string): string | undefined {
+  const { document } = readYaml(text);
+  const [map, list] = [document.getIn(path.slice(0, -1), true), listAt(document, path)];
+  const range = rangeOf(list);
+  if (!isMap(map) || map.flow === true || list?.items.length !== 0 || range === undefined) return undefined;
+  const [from, to] = range;
+  if (indentOf(text, list) !== undefined) return applyCuts(text, [{ from, to, text: `- ${item}` }]);
+  const end = lineEnd(text, range);
+  return applyCuts(text, [
+    { from: text.slice(0, from).trimEnd().length, to, text: '' },
+    { from: end, to: end, text: `${newlineOf(text)}${indentOf(text, map)}  - ${item}` },
+  ]);
+}
+
 /** Replaces a map in braces that has no comments; undefined for another node. */
 export function withFlowMap(text: string, path: readonly string[], value: unknown): string | undefined {
   const map = readYaml(text).document.getIn(path, true);

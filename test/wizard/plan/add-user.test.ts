@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { withUser } from '../../../wizard/plan/edit-text.js';
+import { withRole, withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { User } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';
@@ -81,4 +81,22 @@ test('a new user keeps every field', (t) => {
     key: 'portal',
   };
   t.like(readYamlValue(withUser(head, user)), { access: { users: [user] } });
+});
+
+test(
+  grows,
+  'an empty list on the line of its field',
+  'access:\n  users: [] # who\n  roles: []\n',
+  `access:\n  users: # who\n    ${line}\n  roles: []\n`,
+);
+
+test('each user and role gets a line of its own in a plan that was printed without any', (t) => {
+  let text = printPlan({ ...samplePlan('etcd', 'systemd', 1), access: { roles: [], users: [] } });
+  for (const name of ['ann', 'bob', 'cy'])
+    text = withUser(withRole(text, { name: `${name}-role`, permissions: [] }), { name, roles: ['root'] });
+  const { users, roles } = parsePlanText(text.replace(/^.*name: bob.*\n/gm, ''), 'plan').plan.access;
+  t.deepEqual(
+    [...users, ...roles].map(({ name }) => name),
+    ['ann', 'cy', 'ann-role', 'cy-role'],
+  );
 });

@@ -30,7 +30,8 @@ for (const [title, plan] of Object.entries(plans))
     test(`a plan ${title} keeps its form, with the line end ${JSON.stringify(newline)}`, (t) => {
       const before = plan.replaceAll('\n', newline);
       const kept = (text: string) => {
-        t.true(isWithin(before, text), text);
+        // The first user replaces an empty list.
+        t.true(isWithin(before.replace('users: []', 'users:'), text), text);
         t.notRegex(text.replaceAll(newline, ''), /[\r\n]/);
         if (before.startsWith('{')) t.notThrows(() => JSON.parse(text), text);
         return parsePlanText(text, 'quorate.yaml').plan;
