@@ -1,4 +1,4 @@
-import { fetchDeniedRequests } from '../../../access/denied.js';
+import { type DeniedRequest, fetchDeniedRequests } from '../../../access/denied.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -10,6 +10,23 @@ import { readPlan } from '../plan-file.js';
 
 /** Locks and elections are transactions. One that only reads is rare. */
 const writingMethods = /\/(Put|DeleteRange|Txn|Lock|Unlock|Campaign|Proclaim|Resign)$/;
+
+const methodName = ({ method }: Pick<DeniedRequest, 'method'>): string => quoteIfNeeded(method.replace(/^.*\//, ''));
+
+/** These services check permissions on keys. Compaction and all others are reserved to the role root. */
+const usesKeys = ({ method }: DeniedRequest): boolean => /\.(KV|Watch|Lease|Lock|Election)\/(?!Compact$)/.test(method);
+
+function sayRemedies({ terminal }: Context, requests: readonly DeniedRequest[]): void {
+  const denied = requests.filter(({ reason = '' }) => reason.includes('permission denied'));
+  const onKeys = denied.filter((request) => usesKeys(request) && request.keys.length > 0);
+  const access = onKeys.some(({ method }) => writingMethods.test(method)) ? 'readwrite' : 'read';
+  if (onKeys.length > 0) terminal.say(`to allow a prefix: ${command('role grant ROLE', `--${access}`, 'PREFIX')}`);
+  const reserved = new Set(denied.filter((request) => !usesKeys(request)).map(methodName));
+  if (reserved.size > 0)
+    terminal.say(
+      `only the role root allows ${[...reserved].join(', ')}; it also allows everything else: ${command('user grant USER root')}`,
+    );
+}
 
 export async function accessDeniedCommand(context: Context, given: Options<'access denied'>): Promise<void> {
   const { terminal, dir, signal } = context;
@@ -35,12 +52,10 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
       formatTimestamp(time),
       String(count),
       user ? quoteIfNeeded(user) : '-',
-      quoteIfNeeded(method.replace(/^.*\//, '')),
+      methodName({ method }),
       keys.join(', ') || '-',
       reason.replace(/^.*etcdserver: /, ''),
     ]),
   ]);
-  if (requests.every(({ keys }) => keys.length === 0)) return;
-  const access = requests.some(({ method }) => writingMethods.test(method)) ? 'readwrite' : 'read';
-  terminal.say(`to allow a prefix: ${command('role grant ROLE', `--${access}`, 'PREFIX')}`);
+  sayRemedies(context, requests);
 }
