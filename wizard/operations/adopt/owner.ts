@@ -1,9 +1,13 @@
 // Recognises the tools whose members `quorate deploy` can't take over, by the names that they give their CAs.
 
 import { dirname, join, resolve } from 'node:path';
-import { pathExists } from '#pki';
+import { type Certificate, pathExists, readCertificates } from '#pki';
 import { kubeadmSchema } from '../../plan/kubernetes-schema.js';
 import type { RunningCluster } from './adopted-plan.js';
+
+/** kubeadm repeats the CA's name as an alternative name. Older versions gave it the serial number 0 instead. */
+const isCreatedByKubeadm = ({ commonName, names, serial }: Certificate): boolean =>
+  commonName === 'etcd-ca' && (names.some(({ value }) => value === commonName) || /^0+$/.test(serial));
 
 /** @param caFile as it was given to `adopt` @returns undefined if the members were set up by hand */
 export async function detectExternalManager(
@@ -21,8 +25,8 @@ export async function detectExternalManager(
   const pki = dirname(dirname(resolve(caFile)));
   const isOnHost =
     resolve(caFile) === join(pki, 'etcd/ca.crt') && (await pathExists(join(pki, '../manifests/etcd.yaml')));
-  // kubeadm adds the IPv6 loopback address, which tutorials rarely do.
-  if (!isOnHost && !allCertify('::1')) return undefined;
+  const cas: readonly Certificate[] = await readCertificates(caFile).catch(() => []);
+  if (!isOnHost && !(allCertify('::1') && cas.some(isCreatedByKubeadm))) return undefined;
   const { data } = kubeadmSchema.safeParse(isOnHost ? { pki, manifests: join(pki, '../manifests') } : {});
   return { kubeadm: data ?? kubeadmSchema.parse({}) };
 }

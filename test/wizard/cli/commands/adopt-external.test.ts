@@ -257,13 +257,18 @@ judges.test('adopt says how to renew expired certificates', async (t) => {
   t.regex((await run(adopt)).stderr, /has expired\nhint: .*kubeadm certs renew/);
 });
 
-for (const [tool, names, runtime] of [
-  ['a tutorial', ownNames, 'systemd'],
-  ['kubeadm', `${ownNames},IP:::1`, 'external'],
+for (const [tool, names, caOptions, runtime] of [
+  ['a tutorial', ownNames, '-set_serial 7', 'systemd'],
+  ['a tutorial with IPv6', `${ownNames},IP:::1`, '-set_serial 7', 'systemd'],
+  ['kubeadm', `${ownNames},IP:::1`, '-addext subjectAltName=DNS:etcd-ca', 'external'],
+  ['an older kubeadm', `${ownNames},IP:::1`, '-set_serial 0', 'external'],
 ] as const)
   judges.test(`away from its host, a member with a CA named etcd-ca is recognised: ${tool}`, async (t) => {
     const { pki, dir, run, adopt } = await startMember(t, false, names);
     await rename(join(pki, '../../manifests'), join(pki, '../../elsewhere'));
+    await execute('openssl', `req -x509 -key ca.key -subj /CN=etcd-ca ${caOptions} -out ca.crt`.split(' '), {
+      cwd: pki,
+    });
     await run(adopt);
     t.regex(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), new RegExp(`run: ${runtime}`));
     if (runtime === 'external') t.regex((await run('deploy')).stderr, /set cluster\.run to systemd/);
