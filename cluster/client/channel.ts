@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import {
   type ChannelCredentials,
   type ChannelOptions,
@@ -20,15 +20,18 @@ export interface AttemptOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const buffer = (pem: string | Buffer | undefined): Buffer | null => (pem === undefined ? null : Buffer.from(pem));
-
 // grpc-js sends IP addresses as TLS server names, which RFC 6066 forbids and Node warns about. A reserved name (RFC
 // 6761) is sent instead; the certificate is still checked against the address.
 const nameForAddresses = 'address.invalid';
 
 function credentialsFor(endpoint: Endpoint, tls: ClientTls): ChannelCredentials {
   if (!endpoint.secure) return credentials.createInsecure();
-  return credentials.createSsl(buffer(tls.ca), buffer(tls.key), buffer(tls.cert), {
+  const { ca, cert, key } = tls;
+  if ((cert === undefined) !== (key === undefined))
+    throw new ClusterError('invalid-argument', 'a client certificate and its key must be given together');
+  // Like Go, and so etcdctl: every CA in the file is a trust anchor, also an issuing CA without its root.
+  const context = createSecureContext({ ca, cert, key, allowPartialTrustChain: true });
+  return credentials.createFromSecureContext(context, {
     checkServerIdentity: (_, certificate) => checkServerIdentity(endpoint.host, certificate),
   });
 }

@@ -21,7 +21,8 @@ export async function fetchPage(
   const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
   return new Promise((resolve, reject) => {
     const request = url.startsWith('https:') ? requestTls : requestPlain;
-    const asked = request(url, { ...tls, ...tunnel, agent: false, signal }, (response) => {
+    const options = { ...tls, ...tunnel, allowPartialTrustChain: true, agent: false, signal };
+    const asked = request(url, options, (response) => {
       const body = readAtMost(response, maxBytes, () => new Error('response too large'));
       resolve(body.then((bytes) => ({ status: response.statusCode ?? 0, body: String(bytes) })));
     });
