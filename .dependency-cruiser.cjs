@@ -69,6 +69,7 @@ const layersByFolder = {
     ['apply'],
     ['artifacts'],
     ['access(?!/history|/records|/words|/rights)'],
+    ['probes'],
     ['access/records'],
     ['access/history'],
     ['access/words'],

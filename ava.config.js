@@ -13,7 +13,7 @@ const except = (patterns) => patterns.map((pattern) => `!${pattern}`);
 
 const all = tests('**/*');
 const long = tests('**/*.long');
-const cli = tests('wizard/{access,certificates,cli,dir,doctor,members,restore,run,upkeep,users}/**/*');
+const cli = tests('wizard/{access,adopted,certificates,cli,dir,doctor,members,restore,run,upkeep,users}/**/*');
 const interopPrefixes = [
   'interop/',
   'differential/',

@@ -17,7 +17,7 @@ export {
   type SnapshotChunk,
 } from './client/client.js';
 export { withTimeout } from './deadline.js';
-export { ClusterError, type ClusterErrorCode } from './errors.js';
+export { ClusterError, type ClusterErrorCode, hasCode } from './errors.js';
 export { findPortOwner } from './listener/port-holder.js';
 export { formatHexId, type Revision, revision } from './numbers.js';
 export type { Access, Permission } from './operations/action.js';

@@ -25,7 +25,7 @@ import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf 
 import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.js';
 import { AuthClient } from './auth-calls.js';
 import type { CallOptions, ClientTls, TransportOptions } from './channel.js';
-import { FailoverCaller } from './cluster-calls.js';
+import { FailoverCaller, type Login } from './cluster-calls.js';
 import { watch } from './watch.js';
 
 export interface ConnectOptions extends TransportOptions {
@@ -129,6 +129,11 @@ export class EtcdClient implements AsyncDisposable {
   /** Uses this token from now on; undefined for none. */
   useToken(token: string | undefined): void {
     this.#calls.token = token;
+  }
+
+  /** @internal Signs in with this password if a request is rejected without it. */
+  useLogin(login: Login | undefined): void {
+    this.#calls.login = login;
   }
 
   /** Reads a single key. */

@@ -1,5 +1,6 @@
 import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Method } from '../wire/method.js';
+import { authMethods } from '../wire/services.js';
 import { type CallOptions, Channel, type ClientTls, type TransportOptions } from './channel.js';
 import { parseEndpoint } from './endpoint.js';
 
@@ -38,9 +39,25 @@ function noneAnswered(errors: readonly ClusterError[]): ClusterError {
   );
 }
 
+/** @internal A password to sign in with once a server asks for it. */
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+  /** Whether it has permissions that the user of the certificate lacks. */
+  readonly outranksCertificate: boolean;
+}
+
+/** A request that fails with one of these was not executed, and needs a new token. */
+const signInCodes: ReadonlySet<ClusterErrorCode> = new Set(['user-empty', 'invalid-auth-token', 'auth-old-revision']);
+
+/** A change of users or roles outdates signed tokens, and concurrent requests may make several. */
+const maxSignIns = 5;
+
 /** @internal Sends calls to the endpoint that answered last, then to the others. */
 export class FailoverCaller {
   token: string | undefined;
+  login: Login | undefined;
+  #signingIn: Promise<void> | undefined;
   readonly #channels: readonly Channel[];
   #preferred = 0;
 
@@ -67,21 +84,59 @@ export class FailoverCaller {
     request: Shape,
     options: CallOptions = {},
   ): Promise<Response> {
-    return this.#channelAt(endpoint).call(method, request, this.#attempt(options));
+    return this.#signedIn(options, () => this.#channelAt(endpoint).call(method, request, this.#attempt(options)));
   }
 
   /** Sends a streaming call to this endpoint only. */
-  streamAt<Shape, Response>(
+  async *streamAt<Shape, Response>(
     endpoint: string,
     method: Method<Shape, unknown, never, Response>,
     request: Shape,
     options: CallOptions = {},
   ): AsyncGenerator<Response> {
-    return this.#channelAt(endpoint).stream(method, request, this.#attempt(options));
+    // A stream is not repeated, so a cheap call finds out first whether it needs a token.
+    if (this.login !== undefined) await this.at(endpoint, authMethods.roleList, {}, options).catch(() => undefined);
+    yield* this.#channelAt(endpoint).stream(method, request, this.#attempt(options));
   }
 
   /** Sends a call to any endpoint. Tries the next one after a failure, if the request may be repeated. */
-  async anywhere<Shape, Response>(
+  anywhere<Shape, Response>(
+    method: Method<Shape, unknown, never, Response>,
+    request: Shape,
+    repeatable: Repeatable,
+    options: CallOptions = {},
+  ): Promise<Response> {
+    return this.#signedIn(options, () => this.#failOver(method, request, repeatable, options));
+  }
+
+  /** Signs in with `login`, and repeats the call, if the server has rejected it for the lack of a valid token. */
+  async #signedIn<Response>(options: CallOptions, call: () => Promise<Response>): Promise<Response> {
+    for (let signIns = 0; ; signIns += 1) {
+      const { token, login } = this;
+      try {
+        return await call();
+      } catch (error) {
+        if (login === undefined || signIns === maxSignIns || !(error instanceof ClusterError)) throw error;
+        const isOutranked = login.outranksCertificate && token === undefined && error.code === 'permission-denied';
+        if (!isOutranked && !signInCodes.has(error.code)) throw error;
+        if (this.token === token || this.token === undefined) await this.#signIn(login, options);
+      }
+    }
+  }
+
+  /** Concurrent calls share one request. */
+  #signIn({ user: name, password }: Login, options: CallOptions): Promise<void> {
+    const authenticate = async (): Promise<void> => {
+      this.token = undefined;
+      this.token = (await this.#failOver(authMethods.authenticate, { name, password }, 'repeatable', options)).token;
+    };
+    this.#signingIn ??= authenticate().finally(() => {
+      this.#signingIn = undefined;
+    });
+    return this.#signingIn;
+  }
+
+  async #failOver<Shape, Response>(
     method: Method<Shape, unknown, never, Response>,
     request: Shape,
     repeatable: Repeatable,

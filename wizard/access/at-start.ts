@@ -11,6 +11,7 @@ import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess } from '../workspace/restore-record.js';
 import type { Session } from '../workspace/session.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
+import { isEnablingAuth, settleAuth } from './enable-auth.js';
 
 interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'progress' | 'say'> {
   readonly plan: Plan;
@@ -23,6 +24,7 @@ interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'progress' | 's
 /** Applies the plan's users and roles to members that were just started. */
 export async function applyAccessAtStart(client: EtcdClient, options: AccessOptions): Promise<void> {
   const { plan, dir, signal, progress, say } = options;
+  await settleAuth(client, options);
   const enablesAuth = await shouldEnableAuth(client, options);
   const isRestored = await hasRestoredAccess(dir);
   if (options.appliesAccess !== true && !enablesAuth && !isRestored) return;
@@ -35,7 +37,7 @@ export async function applyAccessAtStart(client: EtcdClient, options: AccessOpti
 
 /** Whether the command that started the members did not get as far as `applyAccessAtStart`. */
 export const hasPendingAccess = async (client: EtcdClient, options: AccessOptions): Promise<boolean> =>
-  (await hasRestoredAccess(options.dir)) || shouldEnableAuth(client, options);
+  (await hasRestoredAccess(options.dir)) || (await isEnablingAuth(options.dir)) || shouldEnableAuth(client, options);
 
 /**
  * etcd starts with auth disabled; the included store enables it itself. Where this could lock out existing clients, it is left to

@@ -9,10 +9,12 @@ import { readPassword } from '../workspace/passwords.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
 import { planFacts } from './desired/facts.js';
 import { openDirSite } from './dir-site.js';
+import { AuthUndoneError, enableAuth, settleAuth } from './enable-auth.js';
 import { recordDeclaredAccess } from './ever-declared.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
+import { applyAccess } from './reconcile.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
-import { flattenPhases } from './steps.js';
+import { flattenPhases, planAccessPhases } from './steps.js';
 import { type AccessChangeSet, applyAccessChange, planAccessChange } from './sync.js';
 
 interface BootstrapOptions {
@@ -37,6 +39,7 @@ export async function bootstrapUsersAndRoles(
   { enablesAuth = true, announce = () => {} }: BootstrapOptions = {},
 ): Promise<readonly string[]> {
   const { auth } = client;
+  await settleAuth(client, { plan, dir, signal });
   const override = { plan: planFacts(plan.access, await recordDeclaredAccess(dir, plan.access)) };
   const isRestored = await hasRestoredAccess(dir);
   const site = await openDirSite(client, { plan, dir, signal, copies: isRestored ? 'all' : 'store', override });
@@ -51,7 +54,10 @@ export async function bootstrapUsersAndRoles(
   const last: string[] = [];
   if (enablesAuth && !(await auth.status({ signal })).enabled) {
     if (signal.aborted) throw new WizardError('cancelled', 'interrupted before auth was enabled', { hint: resumeHint });
-    await auth.enable({ signal });
+    await enableAuth(client, { plan, dir, signal }).catch(async (error: unknown) => {
+      if (error instanceof AuthUndoneError) await undoAdditions(client, change, signal);
+      throw error;
+    });
     last.push('enabled auth');
   }
   last.push(
@@ -60,6 +66,14 @@ export async function bootstrapUsersAndRoles(
   for (const line of last) announce(line);
   if (isRestored) await recordAccessReconciled(dir);
   return [...done, ...last];
+}
+
+/** Leaves the store as it was. A root without a password would also keep the administrator from adding one with it. */
+function undoAdditions({ auth }: EtcdClient, { facts, target }: AccessChangeSet, signal: AbortSignal): Promise<void> {
+  const phases = planAccessPhases(target, facts.store).map((phase) =>
+    phase.map((chain) => chain.filter(({ does }) => does === 'delete-user' || does === 'delete-role')),
+  );
+  return applyAccess({ auth, phases, signal, passwordOf: async () => undefined, progress: () => {} });
 }
 
 /** Read before the first step, so that a missing file changes nothing. @throws WizardError `files-refused` */

@@ -238,6 +238,10 @@ export class Terminal {
     this.sayOnce(`${this.paint('yellow', 'warning:')} ${text}`);
   }
 
+  fail(text: string): void {
+    this.say(`${this.paint('red', 'error:')} ${text}`);
+  }
+
   hint(text: string): void {
     this.say(`${this.paint('cyan', 'hint:')} ${text}`);
   }

@@ -1,23 +1,46 @@
 import { join } from 'node:path';
 import { type ClientTls, EtcdClient } from '#cluster';
-import { readClientFiles } from '#pki';
+import { type ClientFiles, readClientFiles } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { apiServerUser } from '../plan/applications.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { adminFiles } from '../workspace/admin-files.js';
+import { type AdminFiles, adminFiles } from '../workspace/admin-files.js';
+import { readAdminLogin } from '../workspace/admin-login.js';
 import { kitFiles } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
+import { readPassword } from '../workspace/passwords.js';
 import { currentTransport } from './transport.js';
 
-/** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
+function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {
+  const inDir = (path: string | undefined): string | undefined => path && join(dir, path);
+  return readClientFiles({ ca: inDir(files.ca), certificate: inDir(files.certificate), key: inDir(files.key) });
+}
+
+/** What root connects with. @throws PkiError */
+export const readAdminTls = async (dir: string): Promise<ClientFiles> => readTls(dir, await adminFiles(dir));
+
+async function loginOf(user: string, dir: string) {
+  if (user === rootUserAndRole) {
+    const login = await readAdminLogin(dir);
+    return login && { ...login, outranksCertificate: true };
+  }
+  const password = await readPassword(join(dir, kitFiles(user).password));
+  return password === undefined ? undefined : { user, password, outranksCertificate: false };
+}
+
+/**
+ * Connects to the plan's cluster with a user's client kit in DIR. Its password is used if the certificate does not sign in.
+ * @throws PkiError
+ */
 export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
-  const files = user === rootUserAndRole ? await adminFiles(dir) : kitFiles(user);
-  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
-  const tls = await readClientFiles({ ca, certificate, key });
-  return connectToMembers(plan.members, tls);
+  const tls = user === rootUserAndRole ? await readAdminTls(dir) : await readTls(dir, kitFiles(user));
+  const login = await loginOf(user, dir);
+  const client = await connectToMembers(plan.members, tls);
+  client.useLogin(login);
+  return client;
 }
 
 /** Connects using the running command's transport, which may be a tunnel. */

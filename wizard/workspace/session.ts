@@ -10,6 +10,8 @@ export interface Reporter {
   /** A message that a summary omits. */
   detail(text: string): void;
   warn(text: string): void;
+  /** Something that the command has not achieved, although it continues. */
+  fail(text: string): void;
   hint(text: string): void;
   /** These skip a text that was reported before. */
   sayOnce(text: string): void;
@@ -42,6 +44,7 @@ export const silentReporter: Reporter = {
   done: ignore,
   detail: ignore,
   warn: ignore,
+  fail: ignore,
   hint: ignore,
   sayOnce: ignore,
   warnOnce: ignore,

@@ -46,6 +46,7 @@ export function observeSilently(t: ExecutionContext, cluster: TestCluster): Prom
       done: fail,
       detail: fail,
       warn: fail,
+      fail: fail,
       hint: fail,
       sayOnce: fail,
       warnOnce: fail,

@@ -2,17 +2,14 @@ import type { AuthOptions } from '../../operations/apply/scoped/bootstrap.js';
 import { bootstrapAuth } from '../../operations/apply/scoped/bootstrap.js';
 import type { Plan } from '../../plan/plan.js';
 import { openWorkspace } from '../../workspace/workspace.js';
-import { confirmLockout, disableAuthHint, offerClientUsers } from './access/lockout.js';
+import { confirmLockout, offerClientUsers } from './access/lockout.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
 export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({
   force: given.yes === true,
-  async reviewLockout(client) {
-    await confirmLockout(context, plan, client, given);
-    context.say(disableAuthHint(plan, context.dir));
-  },
+  reviewLockout: (client) => confirmLockout(context, plan, client, given),
 });
 
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<void> {

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { type LedgerEntry, readText } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { readAccess } from '../../../access/live.js';
 import { toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
@@ -11,27 +10,19 @@ import { command } from '../../../errors/hints.js';
 import { clientRoles, distinctClients, readClientCertificates } from '../../../operations/adopt/clients.js';
 import { addUsers, createPlanEditOptions } from '../../../operations/users/add.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
-import { clientUrl, type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
+import { type Plan, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { servesKubernetes, withRootClient } from '../../../store/client.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import { adminFiles } from '../../../workspace/admin-files.js';
 import { isAdopted, type KnownClient, recordClients, recordedClients } from '../../../workspace/adoption.js';
 import { withDirLedger } from '../../../workspace/authority.js';
-import { kitFiles, kitFolder } from '../../../workspace/layout.js';
+import { kitFolder } from '../../../workspace/layout.js';
 import { confirmChange } from '../../questions/ask.js';
 import { askForClientRole, type NewRoleChoice } from '../../questions/role-choice.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-
-/** The command that disables auth again. */
-export function disableAuthHint({ members }: Plan, dir: string): string {
-  const kit = kitFiles(rootUserAndRole);
-  const files = { cacert: kit.ca, cert: kit.certificate, key: kit.key };
-  const flags = Object.entries(files).map(([flag, file]) => `--${flag} ${quoteShellIfNeeded(join(dir, file))}`);
-  return `to undo it: etcdctl --endpoints ${quoteShellIfNeeded(members.map(clientUrl).join(','))} ${flags.join(' ')} auth disable`;
-}
 
 /** Those found at adoption, and those of `--clients`, which are recorded. */
 async function knownClients(

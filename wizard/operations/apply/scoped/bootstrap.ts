@@ -2,6 +2,7 @@
 
 import type { EtcdClient } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../../access/bootstrap.js';
+import { disableAuthCommand, requireClientCertificates } from '../../../access/enable-auth.js';
 import { verifyAccess } from '../../../access/verify.js';
 import { importCaHint } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -35,9 +36,11 @@ export function bootstrapAuth(
     if (mayLockOut) {
       // Only root's certificate is sure to be accepted afterwards.
       if ((await adminFiles(dir)) === adoptedFiles) throw needsRoot();
+      await requireClientCertificates(workspace);
       await reviewLockout(client);
     } else if (!force) await checkApiServerUser(client, plan, workspace);
     const done = await bootstrapUsersAndRoles(client, plan, dir, signal, { announce: report.say });
+    if (mayLockOut) report.say(`to undo it: ${await disableAuthCommand(workspace)}`);
     await reconcileUsersAndReport(workspace, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     report.done('users, roles and auth are up to date');

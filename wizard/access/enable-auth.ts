@@ -1,0 +1,135 @@
+// Enables auth with a way back. etcd ignores the names in certificates unless it has --client-cert-auth, and while auth
+// is disabled no request shows that. Root has no password, so enabling auth there would lock everyone out.
+
+import { join } from 'node:path';
+import { ClusterError, type EtcdClient, hasCode } from '#cluster';
+import { quoteShellIfNeeded } from '#templates';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { clientUrl, rootUserAndRole } from '../plan/plan.js';
+import {
+  isDenial,
+  membersWithoutClientCertificates,
+  type Probe,
+  type ProbeTarget,
+  probeMembers,
+  withNewConnection,
+} from '../probes/members.js';
+import { confirmed, refuted, summarizeVerifications, type Verification } from '../probes/verification.js';
+import { connectToMembers, readAdminTls } from '../store/client.js';
+import { adminFiles } from '../workspace/admin-files.js';
+import { type AdminLogin, fallbackLogin } from '../workspace/admin-login.js';
+import { stateFile } from '../workspace/layout.js';
+import { generatePassword } from '../workspace/passwords.js';
+import { deleteUser } from './reconcile.js';
+
+const fallbackUser = 'quorate-enabling-auth';
+
+/** Once auth is enabled, Ctrl-C must not skip the way back. Each request has a time limit. */
+const uninterruptible = new AbortController().signal;
+
+const clientCertAuthHint = (): string =>
+  `restart every member with --client-cert-auth and --trusted-ca-file, then run ${command('bootstrap')} again`;
+
+/** Uses the certificate alone: root's usual connection would fall back to a password. */
+export const rootSignInProbe = (dir: string): Probe => ({
+  statement: { claim: 'root-signs-in', subject: rootUserAndRole },
+  async run({ member, call }) {
+    try {
+      await withNewConnection(member, await readAdminTls(dir), ({ auth }) => auth.userList(call));
+      return confirmed;
+    } catch (error) {
+      if (!isDenial(error)) throw error;
+      if (error.code === 'user-empty') return refuted('etcd ignores the names in certificates', clientCertAuthHint());
+      return refuted(`root's certificate is denied (${error.message})`, [{ command: ['doctor'] }]);
+    }
+  },
+});
+
+/** Refuses early where the outcome is known, so that clients are not interrupted. @throws WizardError `unverified` */
+export async function requireClientCertificates(target: ProbeTarget): Promise<void> {
+  const open = await membersWithoutClientCertificates(target);
+  if (open.length === 0) return;
+  const what = `clients need no certificate at ${open.join(', ')}, so none would sign in, not even root's; auth stays disabled`;
+  throw new WizardError('unverified', what, { hint: clientCertAuthHint() });
+}
+
+/** The etcdctl command that disables auth again. */
+export async function disableAuthCommand({ plan, dir }: Pick<ProbeTarget, 'plan' | 'dir'>): Promise<string> {
+  const { ca, certificate, key } = await adminFiles(dir);
+  const files = Object.entries({ cacert: ca, cert: certificate, key });
+  const flags = files.map(([flag, file]) => `--${flag} ${quoteShellIfNeeded(join(dir, file))}`);
+  const endpoints = quoteShellIfNeeded(plan.members.map(clientUrl).join(','));
+  return `etcdctl --endpoints ${endpoints} ${flags.join(' ')} auth disable`;
+}
+
+async function deleteFallbackUser({ auth }: EtcdClient, dir: string): Promise<void> {
+  await deleteUser(auth, fallbackUser, uninterruptible);
+  await fallbackLogin.write(dir, undefined);
+}
+
+async function disableAuth(target: ProbeTarget, { user, password }: AdminLogin): Promise<void> {
+  const client = await connectToMembers(target.plan.members, await readAdminTls(target.dir));
+  try {
+    client.useToken(await client.auth.authenticate(user, password));
+    await client.auth.disable();
+  } catch (cause) {
+    if (hasCode(cause, 'auth-not-enabled')) return;
+    if (!(cause instanceof ClusterError)) throw cause;
+    const byHand = `${await disableAuthCommand(target)} --user ${user}`;
+    throw new WizardError('unverified', `auth may be enabled, and root has not signed in: ${cause.message}`, {
+      cause,
+      hint: `run ${command('bootstrap')} again, which tests it and undoes it if needed; or, with the password of fallbackLogin in ${join(target.dir, stateFile)}: ${byHand}`,
+    });
+  } finally {
+    client.close();
+  }
+}
+
+/** Auth was enabled, and disabled again. */
+export class AuthUndoneError extends WizardError {
+  constructor(signIns: readonly Verification[]) {
+    const worst = summarizeVerifications(signIns).at(-1);
+    const hint =
+      worst?.outcome === 'refuted' ? worst.hint : `start the members, then run ${command('bootstrap')} again`;
+    super('unverified', `auth stays disabled, because root could not sign in: ${worst?.text}`, { hint });
+  }
+}
+
+/**
+ * Keeps auth enabled only if root signs in at one member, and is denied at none. Also completes an interrupted
+ * `enableAuth`, and does nothing if there was none.
+ * @throws AuthUndoneError · WizardError `unverified` if auth could not be disabled again
+ */
+export async function settleAuth(client: EtcdClient, target: ProbeTarget): Promise<void> {
+  const login = await fallbackLogin.read(target.dir);
+  if (login === undefined) return;
+  const signIns = await probeMembers({ ...target, signal: uninterruptible }, [rootSignInProbe(target.dir)]);
+  const outcomes = signIns.map(({ outcome }) => outcome);
+  const signsIn = outcomes.includes('confirmed') && !outcomes.includes('refuted');
+  if (!signsIn) await disableAuth(target, login);
+  await deleteFallbackUser(client, target.dir);
+  if (!signsIn) throw new AuthUndoneError(signIns);
+}
+
+/**
+ * A temporary user with a password is the way back. Its password is saved first, and all commands fall back to it, so
+ * they also work after an interruption. Root's own entry stays as it is: the administrator may have given it a password.
+ * @throws like `settleAuth` · ClusterError
+ */
+export async function enableAuth(client: EtcdClient, target: ProbeTarget): Promise<void> {
+  const { auth } = client;
+  const login = { user: fallbackUser, password: generatePassword() };
+  await fallbackLogin.write(target.dir, login);
+  try {
+    await deleteUser(auth, login.user, uninterruptible);
+    await auth.userAdd(login.user, login.password);
+    await auth.userGrantRole(login.user, rootUserAndRole);
+    await auth.enable();
+  } finally {
+    // A request that has timed out may still have enabled it.
+    await settleAuth(client, target);
+  }
+}
+
+export const isEnablingAuth = async (dir: string): Promise<boolean> => (await fallbackLogin.read(dir)) !== undefined;

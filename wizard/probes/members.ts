@@ -1,0 +1,131 @@
+// Runs a probe at each member, on a connection to that member alone.
+
+import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
+import { PkiError } from '#pki';
+import { successfulResults } from '../execution/concurrent.js';
+import { type Member, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { connectAs, connectToMembers, readAdminTls } from '../store/client.js';
+import type { Session } from '../workspace/session.js';
+import { type Outcome, type Statement, unverified, type Verification } from './verification.js';
+
+export interface ProbeTarget extends Pick<Session, 'dir' | 'signal'> {
+  readonly plan: Plan;
+}
+
+/** One member, as a probe sees it. */
+export interface ProbedMember {
+  readonly member: Member;
+  /** Connected to this member only. */
+  readonly root: EtcdClient;
+  /** For every request of the probe. */
+  readonly call: CallOptions & { readonly signal: AbortSignal };
+}
+
+export interface Probe {
+  readonly statement: Statement;
+  /** A `ClusterError` that it does not handle leaves the claim unverified. It may return a more precise claim. */
+  run(at: ProbedMember): Promise<Outcome & Partial<Pick<Statement, 'claim'>>>;
+}
+
+const timeoutMs = 5_000;
+
+/** Each probe costs a TLS handshake at every member. */
+const maxProbes = 20;
+
+/** Errors that are a member's decision about a request, so the member has accepted the connection. */
+const denials: readonly ClusterErrorCode[] = ['permission-denied', 'user-empty', 'user-not-found', 'auth-failed'];
+
+export const isDenial = (error: unknown): error is ClusterError =>
+  error instanceof ClusterError && denials.includes(error.code);
+
+/** The message without the endpoint, so that the results of several members can be merged. */
+export function reasonOfFailure({ message, details }: ClusterError): string {
+  const prefix = `${details.endpoint}: `;
+  return message.startsWith(prefix) ? message.slice(prefix.length) : message;
+}
+
+/** A member serves this alone, even without a quorum, and returns no key. @returns `allowed`, or the denial's code */
+export async function tryRead(client: EtcdClient, call: CallOptions): Promise<'allowed' | ClusterErrorCode> {
+  try {
+    await client.range({ key: Buffer.of(0), countOnly: true, serializable: true }, call);
+    return 'allowed';
+  } catch (error) {
+    if (isDenial(error)) return error.code;
+    throw error;
+  }
+}
+
+/** Runs `work` on a new connection. */
+export async function withNewConnection<Result>(
+  member: Member,
+  tls: ClientTls,
+  work: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  const client = await connectToMembers([member], tls);
+  return work(client).finally(() => client.close());
+}
+
+/** No answer within the time limit, or no listener, says nothing about a certificate. */
+const saysNothing = /connection refused|timed out|no connection|no route|does not resolve|server's certificate/;
+
+/**
+ * Whether the member has rejected the certificate of a new connection. Servers often just close the connection, as a
+ * member does that is stopping, so this counts only if the member still serves root.
+ * @throws ClusterError if it does not
+ */
+export async function isCertificateRejected(error: unknown, { root, call }: ProbedMember): Promise<boolean> {
+  if (!(error instanceof ClusterError) || error.code !== 'connection-failed') return false;
+  if (saysNothing.test(error.message)) return false;
+  await tryRead(root, call);
+  return true;
+}
+
+function asUnverified(error: unknown, signal: AbortSignal): Outcome {
+  if (signal.aborted) throw error;
+  if (error instanceof ClusterError) return unverified(reasonOfFailure(error));
+  if (error instanceof PkiError) return unverified(error.message);
+  throw error;
+}
+
+async function probeMember(target: ProbeTarget, member: Member, probes: readonly Probe[]): Promise<Verification[]> {
+  const { plan, dir, signal } = target;
+  const call = { signal, timeoutMs };
+  const resultOf = (probe: Probe, outcome: Outcome): Verification => ({
+    ...probe.statement,
+    member: member.name,
+    ...outcome,
+  });
+  let root: EtcdClient | undefined;
+  try {
+    root = await connectAs(rootUserAndRole, { ...plan, members: [member] }, dir);
+    // A member that does not respond costs one timeout, however many probes there are.
+    await tryRead(root, call);
+    const at = { member, root, call };
+    const run = (probe: Probe): Promise<Outcome> => probe.run(at).catch((error) => asUnverified(error, signal));
+    return await Promise.all(probes.map(async (probe) => resultOf(probe, await run(probe))));
+  } catch (error) {
+    const outcome = asUnverified(error, signal);
+    return probes.map((probe) => resultOf(probe, outcome));
+  } finally {
+    root?.close();
+  }
+}
+
+/** Runs the probes at all members in parallel. Those beyond the limit are unverified. */
+export async function probeMembers(target: ProbeTarget, probes: readonly Probe[]): Promise<readonly Verification[]> {
+  if (probes.length === 0) return [];
+  const tried = probes.slice(0, maxProbes);
+  const results = await Promise.all(target.plan.members.map((member) => probeMember(target, member, tried)));
+  const skipped = unverified(`only ${maxProbes} are tried at once`);
+  return [...results.flat(), ...probes.slice(maxProbes).map(({ statement }) => ({ ...statement, ...skipped }))];
+}
+
+/** The members that serve a client without a certificate. Such an etcd can't have --client-cert-auth. */
+export async function membersWithoutClientCertificates({ plan, dir, signal }: ProbeTarget): Promise<string[]> {
+  const { ca = '' } = await readAdminTls(dir);
+  const tryMember = async (member: Member): Promise<string> => {
+    await withNewConnection(member, { ca }, (client) => tryRead(client, { signal, timeoutMs }));
+    return member.name;
+  };
+  return successfulResults(plan.members.map(tryMember), signal);
+}

@@ -1,0 +1,126 @@
+// The result of trying a claim on the running cluster. A command reports success only for what a probe has confirmed.
+
+import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
+import { type Hint, renderHint } from '../errors/hints.js';
+import { quoteIfNeeded } from '../text/shown.js';
+import type { Reporter } from '../workspace/session.js';
+
+/** What each claim says about its subjects. The keys are part of `--json`. */
+const claims = {
+  'kit-works': (users: string) => `the kit of ${users} works`,
+  'roles-apply': (subjects: string) => `the permissions of ${subjects} are in effect`,
+  'certificate-rejected': (owners: string) => `the revoked certificate of ${owners} is rejected`,
+  'certificate-unusable': (owners: string) => `the revoked certificate of ${owners} connects, but has no user`,
+  'password-ended': (users: string) => `the old password of ${users} has ended`,
+  'user-removed': (users: string) => `${users} is no longer a user`,
+  'root-signs-in': () => 'root signs in with its certificate',
+  'client-keeps-access': (clients: string) => `${clients} keeps access`,
+} as const;
+
+export type Claim = keyof typeof claims;
+
+export type Outcome =
+  | { readonly outcome: 'confirmed' }
+  | { readonly outcome: 'refuted'; readonly found: string; readonly hint: Hint }
+  | { readonly outcome: 'unverified'; readonly why: string };
+
+export interface Statement {
+  readonly claim: Claim;
+  /** A user, a role, or the owner of a certificate. */
+  readonly subject: string;
+  /** Of the certificate that the claim is about. */
+  readonly serial?: string;
+}
+
+/** `member` is absent if the result does not depend on one. */
+export type Verification = Statement & Outcome & { readonly member?: string };
+
+export const confirmed: Outcome = { outcome: 'confirmed' };
+export const refuted = (found: string, hint: Hint): Outcome => ({ outcome: 'refuted', found, hint });
+export const unverified = (why: string): Outcome => ({ outcome: 'unverified', why });
+
+export const isRefuted = (verification: Verification): verification is Verification & { outcome: 'refuted' } =>
+  verification.outcome === 'refuted';
+
+export const membersOf = (verifications: readonly Verification[]): string[] => [
+  ...new Set(verifications.flatMap(({ member }) => member ?? [])),
+];
+
+const maxSubjects = 10;
+
+function listSubjects(verifications: readonly Verification[]): string {
+  const subjects = [...new Set(verifications.map(({ subject }) => quoteIfNeeded(subject)))];
+  const more = subjects.length > maxSubjects ? ` and ${subjects.length - maxSubjects} more` : '';
+  return subjects.slice(0, maxSubjects).join(', ') + more;
+}
+
+function reasonOf(outcome: Outcome): string {
+  if (outcome.outcome === 'confirmed') return '';
+  return outcome.outcome === 'refuted' ? outcome.found : outcome.why;
+}
+
+/** Results that differ only in their subject or member, as one sentence. */
+export type Summary = Outcome & { readonly text: string };
+
+function summarize(group: readonly [Verification, ...Verification[]]): Summary {
+  const [first] = group;
+  const members = membersOf(group);
+  const where = members.length === 0 ? '' : ` at ${members.join(', ')}`;
+  const claim = claims[first.claim](listSubjects(group));
+  const texts = {
+    confirmed: `verified${where}: ${claim}`,
+    unverified: `not verified${where}: ${claim} (${reasonOf(first)})`,
+    refuted: `${reasonOf(first)}${where}`,
+  };
+  return { ...first, text: texts[first.outcome] };
+}
+
+const order: readonly Outcome['outcome'][] = ['confirmed', 'unverified', 'refuted'];
+
+/** The worst news last. */
+export function summarizeVerifications(verifications: readonly Verification[]): readonly Summary[] {
+  const groups = new Map<string, [Verification, ...Verification[]]>();
+  for (const each of verifications) {
+    const key = JSON.stringify([each.claim, each.outcome, reasonOf(each)]);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [each]);
+    else group.push(each);
+  }
+  return [...groups.values()].map(summarize).sort((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome));
+}
+
+export const verificationsJson = (verifications: readonly Verification[]): readonly object[] =>
+  verifications.map((each) => (isRefuted(each) ? { ...each, hint: renderHint(each.hint) } : each));
+
+/** Prints the last lines of a command. @returns its exit code, which only a refuted claim changes */
+export function reportVerifications(report: Reporter, verifications: readonly Verification[]): ExitCode {
+  const hints = new Set<string>();
+  for (const summary of summarizeVerifications(verifications)) {
+    if (summary.outcome === 'confirmed') report.say(summary.text);
+    else if (summary.outcome === 'unverified') report.warn(summary.text);
+    else {
+      report.fail(summary.text);
+      hints.add(renderHint(summary.hint));
+    }
+  }
+  for (const hint of hints) report.hint(hint);
+  return hints.size > 0 ? exitCodes.failed : exitCodes.done;
+}
+
+/** @returns an error with every refuted claim; undefined if there is none */
+export function refutationError(verifications: readonly Verification[]): WizardError | undefined {
+  const refutations = summarizeVerifications(verifications).filter((each) => each.outcome === 'refuted');
+  if (refutations.length === 0) return undefined;
+  const hints = new Set(refutations.map(({ hint }) => renderHint(hint)));
+  return new WizardError('unverified', refutations.map(({ text }) => text).join('; '), { hint: [...hints].join('; ') });
+}
+
+/** Like `reportVerifications`, for callers without an exit code. @throws WizardError `unverified` */
+export function requireNoRefutation(report: Reporter, verifications: readonly Verification[]): void {
+  reportVerifications(
+    report,
+    verifications.filter((each) => !isRefuted(each)),
+  );
+  const error = refutationError(verifications);
+  if (error !== undefined) throw error;
+}
