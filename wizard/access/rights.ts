@@ -1,4 +1,5 @@
 import {
+  type CallOptions,
   coversIntervals,
   type EtcdClient,
   type Interval,
@@ -93,4 +94,11 @@ export async function readRolePermissions(
     roles.map(async (role) => toEffectivePermissions((await auth.roleGet(role, { signal })).map(fromStoredPermission))),
   );
   return all.reduce(unionPermissions, noPermissions);
+}
+
+/** Reads at most one key of the interval, and discards it. */
+export async function readFirstKey(client: EtcdClient, { from, to }: Interval, options: CallOptions): Promise<void> {
+  const key = from === '' ? Buffer.of(0) : keyFromLatin1(from);
+  const end = to === undefined ? Buffer.of(0) : keyFromLatin1(to);
+  await client.range({ key, end, limit: 1, keysOnly: true, serializable: true }, options);
 }

@@ -1,6 +1,6 @@
-import { ClusterError, type EtcdClient, type Interval, keyFromLatin1, subtractIntervals } from '#cluster';
+import { ClusterError, type EtcdClient, subtractIntervals } from '#cluster';
 import { quoteIfNeeded } from '../text/shown.js';
-import { type EffectivePermissions, everyKey, readRolePermissions } from './rights.js';
+import { type EffectivePermissions, everyKey, readFirstKey, readRolePermissions } from './rights.js';
 import { formatKeyInterval, formatPermissions } from './words.js';
 
 /** The result of one test of a client kit. */
@@ -72,25 +72,12 @@ function noIdentity({ code, message, hint }: ClusterError, name: string): KitChe
   }
 }
 
-/** Reads at most one key, and discards it. */
-async function read(client: EtcdClient, { from, to }: Interval, signal: AbortSignal): Promise<void> {
-  const end = to === undefined ? Buffer.of(0) : keyFromLatin1(to);
-  const range = {
-    key: from === '' ? Buffer.of(0) : keyFromLatin1(from),
-    end,
-    limit: 1,
-    keysOnly: true,
-    serializable: true,
-  };
-  await client.range(range, { signal, ...timeout });
-}
-
 async function tryAllowed(client: EtcdClient, rights: EffectivePermissions, signal: AbortSignal): Promise<KitCheck> {
   const [first] = rights.read;
   const permissions = formatPermissions(rights).join(', ') || 'none';
   if (first === undefined) return leftOut('allowed', `your permissions: ${permissions}; there is no key to read`);
   try {
-    await read(client, first, signal);
+    await readFirstKey(client, first, { signal, ...timeout });
     return ok('allowed', `your permissions: ${permissions}; reading ${formatKeyInterval(first)} works`);
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
@@ -109,14 +96,15 @@ export async function testDeniedRead(
   const key = outside.from === '' ? '\0' : outside.from;
   const one = { from: key, to: `${key}\0` };
   try {
-    await read(client, one, signal);
+    await readFirstKey(client, one, { signal, ...timeout });
     return failed(
       'refused',
       `reading ${formatKeyInterval(one)} works without permission: tell the administrator, auth may be disabled`,
     );
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
-    if (error.code === 'permission-denied') return ok('refused', 'reading other keys is rejected, as it should be');
+    if (error.code === 'permission-denied' || error.code === 'user-empty')
+      return ok('refused', 'reading other keys is rejected, as it should be');
     return failed('refused', error.message);
   }
 }

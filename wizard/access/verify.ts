@@ -5,7 +5,6 @@ import { authorityFiles, pathExists, readCertificates } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { type Plan, rootUserAndRole, type User } from '../plan/plan.js';
-import { activeRoles } from '../plan/until.js';
 import { connectAs, connectToMembers } from '../store/client.js';
 import { quoteIfNeeded } from '../text/shown.js';
 import { adminFiles } from '../workspace/admin-files.js';
@@ -13,8 +12,8 @@ import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { observeAccess } from './dir-site.js';
 import { planAccess } from './plan-access.js';
-import { readRolePermissions } from './rights.js';
 import { testDeniedRead } from './try-kit.js';
+import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 const patienceMs = 5_000;
 
@@ -51,8 +50,11 @@ export async function verifyAccess(
   await checkWithoutCertificate(plan, dir, signal);
   // An unreachable cluster must not count as a rejection.
   await client.auth.status({ signal });
-  const tried = await checkWithoutPermission(plan, dir, signal);
-  const beyond = differing('-').map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`);
+  const tried = await checkWithoutPermission(facts.store, plan, dir, signal);
+  const beyond = differing('-').map(({ kind, name, diff }) => {
+    const extra = diff.flatMap((line) => (line.startsWith('-') ? line.slice(1).trim() : []));
+    return `${kind} ${quoteIfNeeded(name)} (${extra.join(', ')})`;
+  });
   return [
     `verified: requests without a certificate are rejected${tried === undefined ? '' : `, as are unauthorized requests by ${quoteIfNeeded(tried)}`}`,
     ...(beyond.length === 0
@@ -105,13 +107,18 @@ async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
 }
 
 /** @returns the user it was tried as; undefined when no user with limited permissions has a valid certificate and its key here */
-async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSignal): Promise<string | undefined> {
+async function checkWithoutPermission(
+  store: UsersAndRoles,
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const user = await userToTry(plan, dir);
   if (user === undefined) return undefined;
   const client = await connectAs(user.name, plan, dir);
   try {
-    const rights = await readRolePermissions(client, activeRoles(user, new Date()), signal);
-    const { outcome, said } = await testDeniedRead(client, rights, signal);
+    // The store may grant more than the plan, which the caller reports.
+    const { outcome, said } = await testDeniedRead(client, effectiveUserPermissions(store, user.name), signal);
     if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, `${command('doctor')} looks for the reason`);
     return outcome === 'ok' ? user.name : undefined;
   } finally {

@@ -150,7 +150,7 @@ function usersNamedAsMembers({ users, members }: PlanParts): PlanFinding[] {
     );
 }
 
-/** Refuses `key: elsewhere` and `key: portal` for root, because quorate signs in with that key, and together with keyType. */
+/** Refuses `key` for root, because quorate signs in with that key, and together with keyType. */
 function keysElsewhere({ users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => value.key !== undefined)
@@ -158,8 +158,11 @@ function keysElsewhere({ users }: PlanParts): PlanFinding[] {
       ...(value.name === rootUserAndRole
         ? [errorFinding([...path, 'key'], 'not possible for root: quorate signs in with this key')]
         : []),
-      ...(value.longLived === true && value.key === 'portal'
-        ? [errorFinding([...path, 'longLived'], 'has no effect with key: portal')]
+      ...(value.longLived === true && value.key !== 'elsewhere'
+        ? [errorFinding([...path, 'longLived'], `has no effect with key: ${value.key}`)]
+        : []),
+      ...(value.password && value.key === 'existing'
+        ? [errorFinding([...path, 'password'], 'needs a client kit, which a user with key: existing does not have')]
         : []),
       ...(value.keyType === undefined
         ? []

@@ -36,7 +36,7 @@ export function usersOf(plan: Plan): readonly User[] {
 
 /** The users whose certificates are in DIR. */
 export const kitUsersOf = (plan: Plan): readonly User[] =>
-  hasCluster(plan) ? usersOf(plan).filter(({ key }) => key !== 'portal') : [];
+  hasCluster(plan) ? usersOf(plan).filter(({ key }) => key === undefined || key === 'elsewhere') : [];
 
 /** The plan's settings for backups, with defaults. */
 export const backupSettings = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24, ...upkeep?.backups });

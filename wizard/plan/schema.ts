@@ -119,8 +119,11 @@ export const userSchema = z.strictObject({
   longLived: z.boolean().exactOptional(),
   /** Key type of the certificate; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
-  /** `elsewhere`: the user created the key and sent a request. `portal`: the user was invited, and gets certificates there. */
-  key: z.enum(['elsewhere', 'portal']).exactOptional(),
+  /**
+   * `elsewhere`: the user created the key and sent a request. `portal`: the user was invited, and gets certificates there.
+   * `existing`: a client of an adopted cluster, which keeps its own certificate.
+   */
+  key: z.enum(['elsewhere', 'portal', 'existing']).exactOptional(),
 });
 
 /** A user in a file for `access apply`, whose name need not be valid in a certificate. */

@@ -14,7 +14,7 @@ const claims = {
   'password-ended': (users: string) => `the old password of ${users} has ended`,
   'user-removed': (users: string) => `${users} is no longer a user`,
   'root-signs-in': () => 'root signs in with its certificate',
-  'client-keeps-access': (clients: string) => `${clients} keeps access`,
+  'client-keeps-access': (clients: string) => `${clients} keeps access over gRPC`,
 } as const;
 
 export type Claim = keyof typeof claims;
@@ -42,9 +42,8 @@ export const unverified = (why: string): Outcome => ({ outcome: 'unverified', wh
 export const isRefuted = (verification: Verification): verification is Verification & { outcome: 'refuted' } =>
   verification.outcome === 'refuted';
 
-export const membersOf = (verifications: readonly Verification[]): string[] => [
-  ...new Set(verifications.flatMap(({ member }) => member ?? [])),
-];
+export const membersOf = (verifications: readonly Verification[]): string[] =>
+  [...new Set(verifications.flatMap(({ member }) => member ?? []))].sort();
 
 const maxSubjects = 10;
 
@@ -115,11 +114,11 @@ export function refutationError(verifications: readonly Verification[]): WizardE
   return new WizardError('unverified', refutations.map(({ text }) => text).join('; '), { hint: [...hints].join('; ') });
 }
 
-/** Like `reportVerifications`, for callers without an exit code. @throws WizardError `unverified` */
+/** For an operation with a result of its own: warns of what is unverified. @throws WizardError `unverified` */
 export function requireNoRefutation(report: Reporter, verifications: readonly Verification[]): void {
   reportVerifications(
     report,
-    verifications.filter((each) => !isRefuted(each)),
+    verifications.filter(({ outcome }) => outcome === 'unverified'),
   );
   const error = refutationError(verifications);
   if (error !== undefined) throw error;

@@ -16,10 +16,11 @@ export const adoptedFiles: AdminFiles = {
   key: join(adoptedFolder, 'client.key'),
 };
 
-/** The files that commands connect with: root's client kit, or until there is one, those that the cluster was adopted with. */
-export async function adminFiles(dir: string): Promise<AdminFiles> {
-  const kit = kitFiles(rootUserAndRole);
-  const isBorrowed =
-    !(await pathExists(join(dir, kit.certificate))) && (await pathExists(join(dir, adoptedFiles.certificate)));
-  return isBorrowed ? adoptedFiles : kit;
-}
+/** Whether root has no client kit yet, so that commands connect with the files that the cluster was adopted with. */
+export const usesAdoptedFiles = async (dir: string): Promise<boolean> =>
+  !(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate))) &&
+  (await pathExists(join(dir, adoptedFiles.certificate)));
+
+/** The files that commands connect with. */
+export const adminFiles = async (dir: string): Promise<AdminFiles> =>
+  (await usesAdoptedFiles(dir)) ? adoptedFiles : kitFiles(rootUserAndRole);

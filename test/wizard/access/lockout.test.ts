@@ -47,7 +47,8 @@ judge('etcd', 'etcdctl', 'openssl').test(
     t.is(refused.code, 1);
     for (const name of ['etcd-client', 'server', 'backup-job'])
       t.regex(refused.stderr, new RegExp(`would be locked out: ${name} \\(`));
-    t.regex(refused.stderr, /keeps access: root /);
+    t.regex(refused.stderr, /keeps access over gRPC: root /);
+    t.regex(refused.stderr, /client of the HTTP API.* is locked out unless/);
     t.regex(refused.stderr, /Kubernetes uses this store/);
     t.is((await attempt('bootstrap', '--yes', '--clients', join(elsewhere, 'job.key'))).code, 2);
     t.true(await writes());
@@ -68,7 +69,10 @@ judge('etcd', 'etcdctl', 'openssl').test(
     t.true(await writes());
 
     await run('user', 'add', 'etcd-client', '--role', 'root');
-    t.regex(await run('bootstrap', '--yes'), /keeps access: etcd-client .*, as root/);
+    t.regex(
+      await run('bootstrap', '--yes'),
+      /keeps access over gRPC: etcd-client .*, as root[\s\S]*verified at n0, n1, n2: etcd-client keeps access/,
+    );
     t.true(await writes());
     t.regex(await etcdctl('user', 'list'), /etcd-client/);
   },

@@ -42,3 +42,9 @@ test('a bootstrap that was killed after it had enabled auth is undone by the nex
   t.is(await cluster.etcdctl(['put', '/other', '1'], cluster.app), 'OK\n');
   t.is(await cluster.etcdctl(['user', 'list']), 'root\n');
 });
+
+test('bootstrap names a role that was granted by hand, instead of taking it for disabled auth', async (t) => {
+  const { cluster, run } = await adopted(t, { auth: 'certificate' });
+  await cluster.etcdctl(['user', 'grant-role', 'app', 'root']);
+  t.regex(await run(0, 'bootstrap'), /the store grants more than the plan to user app \(role root\)/);
+});

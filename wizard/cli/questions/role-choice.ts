@@ -33,21 +33,36 @@ export async function askForRole(plan: Plan, user: string): Promise<string | New
 
 const noUser = { value: '\0none', label: 'no user', description: 'it is locked out once auth is enabled' };
 
-export interface ExistingClient {
+const allKeys = { value: '\0all', label: 'all keys', description: 'a new role that reads and writes every key' };
+
+interface ClientInQuestion {
   readonly name: string;
   readonly file: string;
+  readonly notAfter: Date | undefined;
   /** Members need no user, but a client may share a member's certificate. */
   readonly isMember: boolean;
+  readonly needsRoot: boolean;
+}
+
+/** The default keeps a client working, without letting it manage users and members. */
+function defaultRoleOf({ isMember, needsRoot }: ClientInQuestion): string {
+  if (needsRoot) return rootUserAndRole;
+  return isMember ? noUser.value : allKeys.value;
 }
 
 /** Like `askForRole`, for a client that enabling auth would lock out. @returns undefined if it gets no user */
 export async function askForClientRole(
   plan: Plan,
-  { name, file, isMember }: ExistingClient,
+  client: ClientInQuestion,
 ): Promise<string | NewRoleChoice | undefined> {
-  const who = `${name} (${quoteIfNeeded(file)})`;
-  const roles = [...roleQuestion(plan).choices, ...newRoles];
-  // The default keeps a client working, which the role of another client would not.
+  const { name, file, notAfter, isMember } = client;
+  const expiry = notAfter === undefined ? '' : `, until ${notAfter.toISOString().slice(0, 10)}`;
+  const who = `${name} (${quoteIfNeeded(file)}${expiry})`;
+  const planned = roleQuestion(plan).choices.map((choice) =>
+    choice.value === rootUserAndRole
+      ? { ...choice, description: 'for API servers and jobs that save snapshots' }
+      : choice,
+  );
   const chosen = await prompter.ask(
     {
       kind: 'choice',
@@ -55,12 +70,20 @@ export async function askForClientRole(
       message: isMember
         ? `${who} belongs to a member. Role, if a client uses it too`
         : `${who} would be locked out. Role for its user`,
-      choices: [...roles, isMember ? { ...noUser, description: 'members need none' } : noUser],
-      default: isMember ? noUser.value : rootUserAndRole,
+      choices: [allKeys, ...newRoles, ...planned, isMember ? { ...noUser, description: 'members need none' } : noUser],
+      default: defaultRoleOf(client),
     },
     false,
   );
-  return chosen === noUser.value ? undefined : completeChoice(plan, name, String(chosen));
+  if (chosen === noUser.value) return undefined;
+  return chosen === allKeys.value ? { access: 'readwrite', prefix: '' } : completeChoice(plan, name, String(chosen));
+}
+
+/** etcd does not report by which protocol a client connects. */
+export async function askWhetherHttp(name: string): Promise<boolean> {
+  const message = `Does ${name} use the HTTP API instead of gRPC, as Patroni, APISIX and curl do?`;
+  const isLikely = /patroni|apisix/i.test(name);
+  return (await prompter.ask({ kind: 'yes-no', id: 'http', message, default: isLikely }, false)) === true;
 }
 
 /** Asks for the prefix of a new role. */

@@ -24,7 +24,7 @@ function certificatesIn(text: string): readonly X509Certificate[] {
 const isSignedBy = (certificate: X509Certificate, issuers: readonly X509Certificate[]): boolean =>
   issuers.some((issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey));
 
-/** Undefined unless the file has a client certificate of this CA. Expired ones count: their clients may have renewed them. */
+/** Undefined unless the file has a client certificate of this CA. Expired ones count: the file may be renewed. */
 async function clientIn(file: string, ca: readonly X509Certificate[]): Promise<KnownClient | undefined> {
   try {
     const found = await stat(file);

@@ -1,10 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, withTimeout } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireIssuable } from '../../certificates/plan-edits.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { withGrants, withUser } from '../../plan/edit-text.js';
+import { withGrants, withoutUser, withUser } from '../../plan/edit-text.js';
 import { invitedUsersOf, type Plan, type Role, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -144,9 +145,15 @@ export function requireUser(plan: Plan, name: string): User {
 export const invalidAnswerError = (what: string, hint: string): WizardError =>
   new WizardError('answer-refused', what, { hint });
 
+const haveSameRoles = (one: User, other: User): boolean =>
+  isDeepStrictEqual(one.roles.toSorted(), other.roles.toSorted());
+
 /** Adds a user to the text of a plan; returns it unchanged if the user exists with the same roles. @throws WizardError `answer-refused` */
 export function addUserToPlanText(text: string, plan: Plan, user: User): string {
   const known = plan.access.users.find(({ name }) => name === user.name);
+  // This gives an existing client a kit. Its roles are checked like those of any other repeated call.
+  if (known?.key === 'existing' && haveSameRoles(known, user))
+    return withUser(withoutUser(text, user.name), { ...(known.until && { until: known.until }), ...user });
   if (known !== undefined) {
     if (user.password && !known.password) {
       const hint = `add "password: true" to the entry in the plan, then run ${command('apply')}`;
@@ -156,7 +163,7 @@ export function addUserToPlanText(text: string, plan: Plan, user: User): string 
       const hint = `add "longLived: true" to the entry in the plan, then run ${command('apply')}`;
       throw invalidAnswerError(`the plan already has the user ${user.name}`, hint);
     }
-    if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n'))
+    if (haveSameRoles(known, user))
       return user.until === undefined ? text : withGrants(text, { ...known, until: user.until });
     const has = `the plan already has the user ${user.name}, with the roles ${known.roles.join(', ') || 'none'}`;
     throw invalidAnswerError(has, `${command('user grant')} and ${command('user revoke')} change them`);

@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, rename } from 'node:fs/promises';
+import { cp, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
@@ -8,12 +8,12 @@ import { temporaryFolder } from '../../../certificates.js';
 import { judge } from '../../../judges.js';
 import { OpensslCa } from '../../../openssl-ca.js';
 import { freePorts } from '../../../ports.js';
-import { inKit } from '../../../shell.js';
+import { inKit, shell } from '../../../shell.js';
 import { main, runHere, runHint } from './quorate.js';
 import { answer, choose, openPane } from './tmux.js';
 
 const execute = promisify(execFile);
-const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'tmux');
+const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'tmux', 'curl');
 
 /** One member that advertises 0.0.0.0 and the default peer URL. Its client patroni has three days left. */
 async function startTutorialEtcd(t: ExecutionContext) {
@@ -99,6 +99,9 @@ test('the hint for an adopted CA near its end extends it, and existing certifica
 
 test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existing client keeps access", async (t) => {
   const { home, ca, endpoint, put, dir } = await startTutorialEtcd(t);
+  ca.issue('app');
+  ca.issue('old', { days: -1 });
+  ca.issue('peer', { names: 'DNS:etcd0' });
   const pane = openPane(t, `cd ${ca.folder}; HOME=${home} ${process.execPath} ${main} --dir ${dir}`, {
     rows: 150,
     columns: 220,
@@ -116,12 +119,16 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await reply('.*[Pp]assphrase');
   await pane.shows(/to take over the members, set your SSH login/);
   await reply('Roles have no effect');
-  await choose(pane, 'patroni .* would be locked out', 'a new role');
-  await reply('Key prefix', '/a');
-  await pane.shows(/a new kit is in users\/patroni/);
+  await reply('app .*, until 20.* would be locked out');
+  await reply('Does app use the HTTP API');
+  await reply('patroni .* would be locked out');
+  await reply('Does patroni use the HTTP API');
+  await reply('peer .* belongs to a member');
   await reply('server .* belongs to a member');
-  await pane.shows(/keeps access: patroni.*, as patroni\S*\n.*would be locked out: server .*members need no user/);
+  await pane.shows(/keeps access over gRPC: app.*, as app-writer\nexpired, and skipped: old /);
+  t.notRegex(await readFile(join(dir, 'quorate.yaml'), 'utf8'), /patroni|app-writer/);
   await reply('Enable auth', 'y');
+  await pane.shows(/verified at default: app keeps access over gRPC/);
   await reply('Give a new user access');
   await reply('User name');
   await choose(pane, 'Role', 'a new role');
@@ -132,6 +139,20 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await cp(join(dir, 'users/ann'), join(home, 'ann'), { recursive: true });
   t.is((await inKit(join(home, 'ann'), 'ann', 'etcdctl put /shop/a b')).stdout, 'OK\n');
   t.regex((await inKit(join(home, 'ann'), 'ann', 'etcdctl put /a b')).stderr, /permission denied/);
-  t.is((await put('patroni')).stdout, 'OK\n');
-  await t.throwsAsync(put('server'), { message: /permission denied/ });
+  t.is((await put('app')).stdout, 'OK\n');
+  for (const name of ['server', 'peer']) await t.throwsAsync(put(name), { message: /permission denied/ });
+  const asApp = ['--endpoints', endpoint, ...ca.options('app')];
+  await t.throwsAsync(execute('etcdctl', [...asApp, 'user', 'list']), { message: /permission denied/ });
+  t.deepEqual((await readdir(join(dir, 'users'))).sort(), ['ann', 'patroni', 'root']);
+
+  const gateway = join(dir, 'issued/proxy-client/patroni-gateway');
+  const curl = `curl --silent --cacert ${ca.path('ca.crt')} --cert ${gateway}.crt --key ${gateway}.key ${endpoint}/v3`;
+  const password = (await readFile(join(dir, 'users/patroni/patroni.password'), 'utf8')).trim();
+  const signIn = await shell(`${curl}/auth/authenticate -d '${JSON.stringify({ name: 'patroni', password })}'`);
+  const { token } = JSON.parse(signIn.stdout);
+  t.regex((await shell(`${curl}/kv/put -H 'Authorization: ${token}' -d '{"key":"L2E="}'`)).stdout, /"revision"/);
+
+  // The existing client gets a kit only when it is asked for.
+  t.is((await runHere(['user', 'add', 'app', '--role', 'app-writer', '--dir', dir])).code, 0);
+  t.is((await inKit(join(dir, 'users/app'), 'app', 'etcdctl put /b c')).stdout, 'OK\n');
 });

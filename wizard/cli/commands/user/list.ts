@@ -72,7 +72,7 @@ export interface ListedUser extends UserReport {
   /** The roles that the user holds; the intended ones if the store could not be read. */
   readonly roles: readonly string[];
   readonly until: Readonly<Record<string, string>>;
-  readonly key: 'here' | 'elsewhere' | 'portal' | 'sign-in' | 'request' | 'unknown';
+  readonly key: 'here' | 'elsewhere' | 'existing' | 'portal' | 'sign-in' | 'request' | 'unknown';
   readonly password: boolean;
 }
 
@@ -140,7 +140,7 @@ function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date)
     revocation === undefined && !names.some((each) => each.startsWith(hostAdminUri('')));
   const entries = ledger.select({ now, subject: name, profiles: ['client'], order: 'issue', reverse: true });
   // Imported serial numbers are not in the order of time. The portal's are, and it issues hundreds for each user.
-  if (key === 'here' || key === 'elsewhere')
+  if (key === 'here' || key === 'elsewhere' || key === 'existing')
     return [...entries].filter(isUsable).sort((a, b) => b.at.localeCompare(a.at))[0];
   for (const entry of entries) if (isUsable(entry)) return entry;
   return undefined;

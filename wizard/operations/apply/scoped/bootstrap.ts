@@ -2,7 +2,12 @@
 
 import type { EtcdClient } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../../access/bootstrap.js';
-import { disableAuthCommand, requireClientCertificates } from '../../../access/enable-auth.js';
+import {
+  disableAuthCommand,
+  requireClientCertificates,
+  rootSignInProbe,
+  settleAuth,
+} from '../../../access/enable-auth.js';
 import { verifyAccess } from '../../../access/verify.js';
 import { importCaHint } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -10,42 +15,70 @@ import { command } from '../../../errors/hints.js';
 import { apiServerUser } from '../../../plan/applications.js';
 import type { Plan } from '../../../plan/plan.js';
 import { rootUserAndRole } from '../../../plan/plan.js';
+import { probeMembers } from '../../../probes/members.js';
+import type { Verification } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { servesKubernetes, withRootClient } from '../../../store/client.js';
-import { adminFiles, adoptedFiles } from '../../../workspace/admin-files.js';
-import { isAdopted } from '../../../workspace/adoption.js';
+import { readAdminTls, servesKubernetes, withRootClient } from '../../../store/client.js';
+import { usesAdoptedFiles } from '../../../workspace/admin-files.js';
+import { adoptedLogin } from '../../../workspace/admin-login.js';
+import { isAdopted, type KnownClient } from '../../../workspace/adoption.js';
 import type { Session } from '../../../workspace/session.js';
-import type { Workspace } from '../../../workspace/workspace.js';
+import { reopenWorkspace, type Workspace } from '../../../workspace/workspace.js';
+import { existingClientProbe } from '../../adopt/existing-clients.js';
 import { reconcileUsersAndReport } from '../../users/reconcile-report.js';
 
 export interface AuthOptions {
   /** Enables auth even if the plan has no user for a Kubernetes API server. */
   readonly force: boolean;
-  /** Called before auth is enabled on an adopted cluster. Reject to abort. */
-  readonly reviewLockout: (client: EtcdClient) => Promise<void>;
+  /**
+   * Called before auth is enabled on an adopted cluster, and may add users to the plan. Reject to abort.
+   * @returns the clients that should keep access with their own certificates
+   */
+  readonly reviewLockout: (client: EtcdClient) => Promise<readonly KnownClient[]>;
+}
+
+export interface BootstrapResult {
+  readonly done: readonly string[];
+  readonly verified: readonly string[];
+  /** The caller reports them. */
+  readonly verifications: readonly Verification[];
+}
+
+/** @returns like `reviewLockout` @throws WizardError if enabling auth would lock out root */
+async function prepareAdoptedCluster(workspace: Workspace, client: EtcdClient, { reviewLockout }: AuthOptions) {
+  // Only root's certificate is sure to be accepted afterwards.
+  if (await usesAdoptedFiles(workspace.dir)) throw needsRoot();
+  await requireClientCertificates(workspace);
+  return reviewLockout(client);
+}
+
+async function verifySignIns(workspace: Workspace, clients: readonly KnownClient[]): Promise<readonly Verification[]> {
+  const { dir } = workspace;
+  const { ca = '' } = await readAdminTls(dir);
+  const others = clients.filter(({ name }) => name !== rootUserAndRole);
+  // A cluster that was adopted with a password need not accept root's certificate.
+  const root = (await adoptedLogin.read(dir)) === undefined ? [rootSignInProbe(dir)] : [];
+  return probeMembers(workspace, [...root, ...others.map((client) => existingClientProbe(client, ca))]);
 }
 
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. */
-export function bootstrapAuth(
-  workspace: Workspace,
-  { force, reviewLockout }: AuthOptions,
-): Promise<Record<'done' | 'verified', readonly string[]>> {
-  const { plan, report, dir, signal } = workspace;
-  return withRootClient(plan, dir, async (client) => {
+export function bootstrapAuth(before: Workspace, options: AuthOptions): Promise<BootstrapResult> {
+  const { report, dir, signal } = before;
+  return withRootClient(before.plan, dir, async (client) => {
+    await settleAuth(client, before);
     const mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
-    if (mayLockOut) {
-      // Only root's certificate is sure to be accepted afterwards.
-      if ((await adminFiles(dir)) === adoptedFiles) throw needsRoot();
-      await requireClientCertificates(workspace);
-      await reviewLockout(client);
-    } else if (!force) await checkApiServerUser(client, plan, workspace);
+    if (!mayLockOut && !options.force) await checkApiServerUser(client, before.plan, before);
+    const clients = mayLockOut ? await prepareAdoptedCluster(before, client, options) : [];
+    const workspace = mayLockOut ? await reopenWorkspace(before) : before;
+    const { plan } = workspace;
+
     const done = await bootstrapUsersAndRoles(client, plan, dir, signal, { announce: report.say });
     if (mayLockOut) report.say(`to undo it: ${await disableAuthCommand(workspace)}`);
     await reconcileUsersAndReport(workspace, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     report.done('users, roles and auth are up to date');
     for (const line of verified) report.detail(line);
-    return { done, verified };
+    return { done, verified, verifications: await verifySignIns(workspace, clients) };
   });
 }
 

@@ -5,6 +5,7 @@ import { computePendingSteps } from '../../../apply/apply.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { Member, Plan } from '../../../plan/plan.js';
+import { requireNoRefutation } from '../../../probes/verification.js';
 import { withRootClient } from '../../../store/client.js';
 import { verifyWrites } from '../../../store/verify-writes.js';
 import { adoptedMembers } from '../../../workspace/adoption.js';
@@ -89,7 +90,7 @@ async function conclude(workspace: Workspace, options: DeployPlanOptions, member
     await reconcileUsersAndReport(workspace, plan);
     report.say(authStaysOff());
   } else if (options.keepAccess) await printPendingAccess(workspace, plan);
-  else await bootstrapAuth(workspace, options.auth);
+  else requireNoRefutation(report, (await bootstrapAuth(workspace, options.auth)).verifications);
   await warnOfOpenConnections(workspace, plan);
   await verifyWrites(plan, { dir, signal, progress: report.progress });
   report.done('verified: a key was written, read and deleted');
