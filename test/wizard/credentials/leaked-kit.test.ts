@@ -1,6 +1,6 @@
 // table.long.test.ts has all commands and credentials.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { judge } from '../../judges.js';
 import { main } from '../cli/commands/quorate.js';
@@ -64,4 +64,24 @@ judge('etcdctl').test('a leaked password is replaced once, also if the cluster i
   const replacement = presentPassword();
   t.regex(await revoke(), /nothing to do\n$/);
   t.true(await replacement());
+});
+
+judge('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  const clients = new TestClients(t, cluster);
+  await done(t, cluster, 'up', '-d');
+  const losses = {
+    moved: () => renameSync(cluster.at('users/moved'), cluster.at('sent')),
+    deleted: () => rmSync(cluster.at('users/deleted/deleted.password')),
+  };
+  for (const [username, lose] of Object.entries(losses)) {
+    await done(t, cluster, 'user', 'add', username, '--role', 'writer', '--password');
+    const password = readFileSync(cluster.at(`users/${username}/${username}.password`), 'utf8').trim();
+    const leaked = clients.newConnections(clients.bystander, { username, password });
+    t.true(await leaked());
+    lose();
+    await done(t, cluster, 'cert', 'revoke', username, '--reason', 'key-compromise', '--yes');
+    t.false(await leaked());
+  }
 });

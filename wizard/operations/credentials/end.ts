@@ -1,7 +1,4 @@
-// The one routine that ends credentials. Commands choose a selection, and report what still works.
-
-import { join } from 'node:path';
-import { currentUsername, type LedgerEntry, pathExists, type RevocationReason } from '#pki';
+import { currentUsername, type LedgerEntry, type RevocationReason } from '#pki';
 import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { accessLog } from '../../access/history/log.js';
@@ -9,7 +6,6 @@ import type { Device } from '../../access/records/devices.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { type RevocationResult, updateCrl } from '../../certificates/revoking.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
-import { kitFiles } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
 import { authenticatesUser } from '../users/certificates.js';
@@ -67,7 +63,7 @@ export function endCredentials(
     const names = usersOfSelection(plan, view.history, selection);
     const hasNewPassword = (user: string): boolean =>
       isCompromise(selection) &&
-      usersOf(plan).some(({ name }) => name === user) &&
+      usersOf(plan).some(({ name, password }) => name === user && password) &&
       passwords.find((each) => each.user === user)?.failure === undefined;
     const stillWorks = (await listCredentials(session, plan, names, view)).filter(
       ({ kind, user }) => kind !== 'password' || !hasNewPassword(user),
@@ -94,7 +90,10 @@ function usersOfSelection(plan: Plan, history: AccessHistory, selection: Credent
   return [...new Set(subjects)].filter(isUser);
 }
 
-/** The users whose password was in a client kit together with a compromised key, and has not been replaced since. */
+/**
+ * The users whose password was in a client kit together with a compromised key, and has not been replaced since. It does
+ * not matter whether that kit is still in DIR.
+ */
 export async function findLeakedPasswords(
   plan: Plan,
   dir: string,
@@ -108,7 +107,7 @@ export async function findLeakedPasswords(
     const isExposed = selection.entries.some(
       ({ subject, at, revocation }) => subject === name && (revocation === undefined || replacedAt < at),
     );
-    if (isExposed && (await pathExists(join(dir, kitFiles(name).password)))) leaked.push(name);
+    if (isExposed) leaked.push(name);
   }
   return leaked;
 }

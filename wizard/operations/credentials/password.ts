@@ -1,12 +1,14 @@
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { currentUsername, pathExists, privateMode, replaceFile } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
+import { privateFolderMode } from '../../artifacts/artifact.js';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import type { Plan } from '../../plan/plan.js';
-import { kitFiles } from '../../workspace/layout.js';
+import { kitFiles, kitFolder } from '../../workspace/layout.js';
 import { generatePassword } from '../../workspace/passwords.js';
 import type { Session } from '../../workspace/session.js';
 import { tryAsRoot } from '../users/report.js';
@@ -32,6 +34,7 @@ async function rewriteInitialAccessFiles(session: Session, plan: Plan): Promise<
 export async function replacePassword(session: Session, plan: Plan, user: string): Promise<ReplacedPassword> {
   const { dir, now } = session;
   const password = generatePassword();
+  await mkdir(join(dir, kitFolder(user)), { recursive: true, mode: privateFolderMode });
   await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
   await rewriteInitialAccessFiles(session, plan);
   const outcome = await tryAsRoot(plan, session, async ({ auth }, signal) =>
