@@ -1,6 +1,7 @@
 // A certificate authority (CA): a folder with the signing certificate (a root, or an intermediate below one), its key,
 // the ledger of issued certificates and the revocation list.
 
+import assert from 'node:assert';
 import type { KeyObject } from 'node:crypto';
 import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
@@ -39,6 +40,7 @@ import {
 import { type Certified, signLeaf, toCertified } from './leaf.js';
 import { keyFileContent } from './opened-key.js';
 import { checkPassphrase } from './passphrase.js';
+import { signStandIn } from './stand-in.js';
 
 export interface CreateAuthorityOptions extends NewAuthorityOptions {
   /** Must be missing or empty. */
@@ -147,6 +149,12 @@ export class Authority implements AuthorityChain {
     const reasons = requestFindings(request, this, now, key);
     if (reasons.length > 0) rejectRequest(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
     return this.#certify(request, now, key);
+  }
+
+  /** @internal A certificate with which to try whether servers reject this revoked one. It is not recorded again. */
+  standInFor(revoked: Pick<LedgerEntry, 'serial' | 'notAfter'>, key: KeyObject): Promise<string> {
+    assert(this.ledger.revocationOf(revoked.serial), 'a serial number is only used twice if it is revoked');
+    return signStandIn(this, this.#issuer, revoked, key);
   }
 
   /** @internal Used by renewRevocationList, which writes the files. */

@@ -2,6 +2,8 @@
 
 import type { EtcdClient } from '#cluster';
 import type { Plan } from '../plan/plan.js';
+import { refuseReadmission } from '../probes/readmission.js';
+import { removedAdoptedUsers } from '../workspace/adoption.js';
 import { type AccessFacts, type Authorities, byName, planFacts } from './desired/facts.js';
 import { type AccessHistory, mergeHistories } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
@@ -52,6 +54,13 @@ export async function openDirSite(client: EtcdClient, options: DirSiteOptions): 
     async read() {
       const { history, hasJournal = false } = await readHistory();
       return { ...(await readAuthorities(plan, dir, history, now)), isLogCurrent: hasJournal, ...override };
+    },
+    async checkReadmission(names) {
+      if (names.length === 0) return;
+      const { removed } = await readRoster(plan, dir, now);
+      const former = new Set([...removed.map(({ name }) => name), ...(await removedAdoptedUsers(dir))]);
+      const reused = names.filter((name) => former.has(name));
+      await refuseReadmission({ plan, dir, signal, now: () => now }, reused);
     },
     async record(events) {
       await file.record(events, now);

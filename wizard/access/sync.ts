@@ -26,6 +26,8 @@ export interface AccessSite {
   readonly now: Date;
   readonly signal: AbortSignal;
   read(): Promise<Authorities>;
+  /** Rejects if these removed users must not be created again. */
+  checkReadmission?(names: readonly string[]): Promise<void>;
   /** @returns the whole history */
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
 }
@@ -117,6 +119,7 @@ export async function applyAccessChange(
 ): Promise<AccessFacts> {
   const { client, store, signal } = site;
   const { facts, phases, decisions, target } = change;
+  await site.checkReadmission?.([...target.users.keys()].filter((name) => !facts.store.users.has(name)));
   const decided = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
   const [records, revisions] = [new Map(facts.records), new Map(change.revisions)];
   const write = async (name: string, record: PortalUser | undefined): Promise<void> => {

@@ -9,17 +9,19 @@ import type { Change } from '../operations/apply/change.js';
 import { isAutomatic } from '../operations/apply/change.js';
 import { listChanges } from '../operations/apply/changes.js';
 import { stopCluster } from '../operations/apply/scoped/up.js';
+import { verifyAllRevocations } from '../operations/credentials/verify.js';
 import { guardChange } from '../operations/guard.js';
 import { observeHealth } from '../operations/health/observe.js';
 import { summarizeHealth } from '../operations/health/summary.js';
 import { explainGrantExpiry } from '../operations/upkeep/grant-expiry.js';
-import { addUsers, authDisabledWarning, createPlanEditOptions } from '../operations/users/add.js';
+import { addUsers, authDisabledWarning, createPlanEditOptions, verifyAddedUsers } from '../operations/users/add.js';
 import { portalUnreachableWarning } from '../operations/users/reconcile-report.js';
 import { removeUser } from '../operations/users/remove.js';
 import { parsePlan, parsePlanText } from '../plan/parse.js';
 import { clientUrl } from '../plan/plan.js';
 import { printPlan } from '../plan/print.js';
 import { resolveEndDate } from '../plan/until.js';
+import { requireNoRefutation } from '../probes/verification.js';
 import { kitFiles, planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
@@ -53,6 +55,7 @@ async function applyAll(workspace: Workspace): ReturnType<Cluster['apply']> {
   const planned = await planApply(workspace);
   for (const { warning } of planned.changes) if (warning !== undefined) workspace.report.warnOnce(warning);
   const left = await applyChanges(workspace, planned);
+  requireNoRefutation(workspace.report, await verifyAllRevocations(workspace, workspace.plan));
   return { applied: planned.changes.filter(isAutomatic), left };
 }
 
@@ -67,8 +70,10 @@ async function createUser(workspace: Workspace, name: string, options: AddUserOp
   const until = resolveEndDate('until', options.until, workspace.now());
   const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
   const user = { name, roles, ...ends, password: false };
-  const [{ plan, store }] = await addUsers(createPlanEditOptions(workspace), [user]);
+  const added = await addUsers(createPlanEditOptions(workspace), [user]);
+  const [{ plan, store }] = added;
   if (!store.reached) throw notRunning(`${name} is not in the store yet`, store.reason);
+  requireNoRefutation(report, await verifyAddedUsers(workspace, added));
   if (!store.authIsOn) report.warn(authDisabledWarning(name));
   if (until !== undefined) await explainGrantExpiry(workspace, plan);
   const kit = kitFiles(name);
@@ -79,14 +84,15 @@ async function createUser(workspace: Workspace, name: string, options: AddUserOp
 
 async function dropUser(workspace: Workspace, name: string): Promise<void> {
   const { plan, report } = workspace;
-  const { store, complete, admittedBy, watchesEnded } = await removeUser(
+  const { store, complete, verifications, uploadFailure, watchesEnded } = await removeUser(
     { ...createPlanEditOptions(workspace), name, workspace },
     plan,
   );
   if (typeof store !== 'string') throw notRunning(`${name} is still in the store`, store.unreachable);
   if (!complete) report.warn(portalUnreachableWarning());
-  if (admittedBy.length > 0) report.warn(`auth is disabled, and ${name} is still accepted by ${admittedBy.join(', ')}`);
   if (store === 'removed' && !watchesEnded) report.warn(`open watches of ${name} continue until the members restart`);
+  if (uploadFailure !== undefined) throw uploadFailure;
+  requireNoRefutation(report, verifications);
 }
 
 async function readStatus(workspace: Workspace): Promise<ClusterStatus> {

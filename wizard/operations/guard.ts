@@ -101,7 +101,7 @@ export async function guardChange(
   const runAndUpload = async (): Promise<ExitCode> => {
     const before = await readBundleState(dir);
     const code = await run().finally(updateFiles);
-    const plan = code === exitCodes.done || code === exitCodes.pending ? await validPlan(dir) : undefined;
+    const plan = await validPlan(dir);
     if (plan === undefined || effects.hosts !== undefined) return code;
     if (code === exitCodes.done) await uploadCertificates(session, plan);
     await deliverBundles(session, plan, before);

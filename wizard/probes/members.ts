@@ -30,7 +30,7 @@ export interface Probe {
 const timeoutMs = 5_000;
 
 /** Each probe costs a TLS handshake at every member. */
-const maxProbes = 20;
+export const maxProbes = 20;
 
 /** Errors that are a member's decision about a request, so the member has accepted the connection. */
 const denials: readonly ClusterErrorCode[] = ['permission-denied', 'user-empty', 'user-not-found', 'auth-failed'];

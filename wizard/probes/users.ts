@@ -1,10 +1,13 @@
 // Probes of what a user can do. They send no request that should be denied, which would show up in `access denied`.
 
+import { join } from 'node:path';
 import { type EtcdClient, hasCode } from '#cluster';
 import { arePermissionsEqual, type EffectivePermissions, readFirstKey, readRolePermissions } from '../access/rights.js';
 import type { Hint } from '../errors/hints.js';
 import { connectAs } from '../store/client.js';
 import { quoteIfNeeded } from '../text/shown.js';
+import { kitFiles } from '../workspace/layout.js';
+import { readPassword } from '../workspace/passwords.js';
 import { isCertificateRejected, isDenial, type Probe, type ProbedMember, type ProbeTarget } from './members.js';
 import { confirmed, type Outcome, refuted, unverified } from './verification.js';
 
@@ -32,12 +35,29 @@ export async function trySignIn(client: EtcdClient, at: ProbedMember, { name, wh
   }
 }
 
+async function tryPassword({ root, call }: ProbedMember, name: string, password: string): Promise<Outcome> {
+  try {
+    await root.auth.authenticate(name, password, call);
+    return confirmed;
+  } catch (error) {
+    if (hasCode(error, 'auth-not-enabled')) return confirmed;
+    if (!isDenial(error)) throw error;
+    return refuted(`the password of ${name} is rejected`, [{ text: 'to set it', command: ['access', 'apply'] }]);
+  }
+}
+
 /** Tries the user's kit in DIR. */
 export const kitProbe = ({ plan, dir }: ProbeTarget, name: string): Probe => ({
   statement: { claim: 'kit-works', subject: name },
   async run(at) {
     const client = await connectAs(name, { ...plan, members: [at.member] }, dir);
-    return trySignIn(client, at, { name, what: `the kit of ${name}`, hint: doctor }).finally(() => client.close());
+    try {
+      const outcome = await trySignIn(client, at, { name, what: `the kit of ${name}`, hint: doctor });
+      const password = await readPassword(join(dir, kitFiles(name).password));
+      return outcome === confirmed && password !== undefined ? await tryPassword(at, name, password) : outcome;
+    } finally {
+      client.close();
+    }
   },
 });
 

@@ -10,7 +10,8 @@ const claims = {
   'kit-works': (users: string) => `the kit of ${users} works`,
   'roles-apply': (subjects: string) => `the permissions of ${subjects} are in effect`,
   'certificate-rejected': (owners: string) => `the revoked certificate of ${owners} is rejected`,
-  'certificate-unusable': (owners: string) => `the revoked certificate of ${owners} connects, but has no user`,
+  'certificate-unusable': (owners: string) =>
+    `the revoked certificate of ${owners} still connects, but has no user and so no access`,
   'password-ended': (users: string) => `the old password of ${users} has ended`,
   'user-removed': (users: string) => `${users} is no longer a user`,
   'root-signs-in': () => 'root signs in with its certificate',

@@ -142,7 +142,7 @@ export interface MemberDriver {
   pendingChanges(dir: string): Promise<readonly PendingChange[]>;
   /** Asks for confirmation to change these members now, unless the command implies it. */
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
-  /** Describes how a new revocation list was delivered, or how to deliver it manually. */
+  /** Says where the user has to copy a new revocation list. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
   openRollout(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
   /** Absent if members have no hosts that Quorate reaches. */

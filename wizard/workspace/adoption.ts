@@ -19,6 +19,22 @@ export type KnownClient = z.infer<typeof clientSchema>;
 const clients = new StateSection('adoptedClients', z.array(clientSchema));
 const members = new StateSection('adoptedMembers', z.array(z.string()));
 
+/** The users that the store had at the adoption, and which of them were removed since. */
+const users = new StateSection('adoptedUsers', z.array(z.object({ name: z.string(), isRemoved: z.boolean() })));
+
+/** Their certificates may be anywhere. @param names undefined once the adopted CA is no longer trusted */
+export const recordAdoptedUsers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
+  users.write(
+    dir,
+    names?.map((name) => ({ name, isRemoved: false })),
+  );
+
+export const recordRemovalOfAdoptedUsers = (dir: string, names: readonly string[]): Promise<void> =>
+  users.update(dir, (all) => all?.map((user) => (names.includes(user.name) ? { ...user, isRemoved: true } : user)));
+
+export const removedAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
+  ((await users.read(dir)) ?? []).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
+
 export const recordClients = (dir: string, found: readonly KnownClient[]): Promise<void> =>
   clients.write(dir, [...found]);
 

@@ -9,10 +9,12 @@ import type { PlannedApply } from '../../operations/apply/changes.js';
 import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
+import { verifyAllRevocations } from '../../operations/credentials/verify.js';
 import { uploadCertificates } from '../../operations/deliveries/certificates.js';
 import { warnOfAlarms } from '../../operations/health/alarms.js';
 import { formatNames } from '../../operations/users/reconcile-report.js';
 import type { Plan } from '../../plan/plan.js';
+import { reportVerifications, verificationsJson } from '../../probes/verification.js';
 import { alarmKinds } from '../../store/maintenance.js';
 import { kitFiles, kitsFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -48,11 +50,15 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
 
   const left = await applyChanges(workspace, planned, release);
   await offerToCloseConnections(context, given, workspace.plan);
-  if (given.json === true) terminal.json({ dir, steps: planned.steps.map(stepJson), changes: planned.changes, left });
+  const verifications = await verifyAllRevocations(workspace, workspace.plan);
+  const json = { dir, steps: planned.steps.map(stepJson), changes: planned.changes, left };
+  if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
   if (left.length > 0 && planned.steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
   reportManualSteps(terminal, left);
   sayNewKits(workspace, planned.steps);
+  const code = reportVerifications(terminal, verifications);
   if (left.length > 0) return exitCodes.pending;
+  if (code !== exitCodes.done) return code;
   terminal.done(`${workspace.plan.cluster.name} matches its plan`);
   // An alarm stays raised after the quota was increased.
   warnOfAlarms(workspace, alarmKinds(planned.live?.serving ?? []));

@@ -1,3 +1,4 @@
+import type { ExitCode } from '../../errors/errors.js';
 import {
   closeConnections,
   describeOpenConnections,
@@ -5,10 +6,12 @@ import {
   openConnectionWarnings,
 } from '../../operations/credentials/connections.js';
 import type { EndedCredentials } from '../../operations/credentials/end.js';
-import { type Credential, isOpenConnection } from '../../operations/credentials/list.js';
+import { acceptedCertificates, type Credential, isOpenConnection } from '../../operations/credentials/list.js';
 import { reportWhatStillWorks } from '../../operations/credentials/report.js';
-import { uploadCertificates } from '../../operations/deliveries/certificates.js';
+import { verifyEndedCredentials } from '../../operations/credentials/verify.js';
+import { deliverRevocations, uploadCertificates } from '../../operations/deliveries/certificates.js';
 import type { Plan } from '../../plan/plan.js';
+import { reportVerifications, type Verification } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import { confirm } from '../questions/ask.js';
 import type { Context, GlobalOptions } from './command.js';
@@ -54,15 +57,32 @@ export async function offerToCloseConnections(
   return false;
 }
 
-/** Reports what still works after a revocation. @returns that list, once the connections may have been closed */
+/** What a revocation has achieved. */
+export interface RevocationOutcome {
+  readonly stillWorks: readonly Credential[];
+  readonly verifications: readonly Verification[];
+}
+
+/**
+ * Ends a command that has revoked certificates: uploads the list, offers to close connections, and tries the result.
+ * @param print writes the command's own result, before the last lines
+ */
 export async function concludeRevocation(
   context: Context,
   given: GlobalOptions,
   plan: Plan,
   ended: EndedCredentials,
-): Promise<readonly Credential[]> {
-  const { names, stillWorks } = ended;
+  print: (outcome: RevocationOutcome) => void | Promise<void>,
+): Promise<ExitCode> {
   reportWhatStillWorks(context, ended);
-  const isClosed = names.length > 0 && (await offerToCloseConnections(context, given, plan, names));
-  return stillWorks.filter((each) => !(isClosed && isOpenConnection(each)));
+  const uploadFailure = await deliverRevocations(context, plan);
+  // A restart is no use without the list, so it is not offered then.
+  const asking = uploadFailure === undefined ? given : { ...given, yes: true };
+  const isClosed = ended.names.length > 0 && (await offerToCloseConnections(context, asking, plan, ended.names));
+  const verifications = await verifyEndedCredentials(context, plan, ended);
+  const left = ended.stillWorks.filter((each) => !(isClosed && isOpenConnection(each)));
+  await print({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
+  const code = reportVerifications(context.report, verifications);
+  if (uploadFailure !== undefined) throw uploadFailure;
+  return code;
 }

@@ -6,9 +6,11 @@ import type { Device } from '../../access/records/devices.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { type RevocationResult, updateCrl } from '../../certificates/revoking.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
+import { expectRejection } from '../../probes/revocations.js';
+import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
-import { authenticatesUser } from '../users/certificates.js';
+import { authenticatesUser, revokedCertificatesOf } from '../users/certificates.js';
 import { beginHistory } from '../users/grants.js';
 import { userJob } from '../users/reconcile-report.js';
 import { tryAsRoot } from '../users/report.js';
@@ -30,6 +32,8 @@ export type CredentialSelection =
   | { readonly kind: 'users'; readonly names: readonly string[]; readonly fromStore: boolean };
 
 export interface EndedCredentials extends RevokedUsers {
+  /** Of the certificates that it selected, also those that were revoked before. */
+  readonly serials: readonly string[];
   readonly passwords: readonly ReplacedPassword[];
   /** Undefined unless the selection deletes users. */
   readonly store: StoreDeletion | undefined;
@@ -56,6 +60,9 @@ export function endCredentials(
       passwords.push(await replacePassword(session, plan, user));
 
     const revocation = await revokeSelection(session, plan, selection);
+    const revoked = await revokedEntries(session, plan, selection, revocation.result);
+    await expectRejection(session, plan, revoked);
+    if (selection.kind === 'users') await recordRemovalOfAdoptedUsers(dir, selection.names);
     const deletesUsers = selection.kind === 'users' && selection.fromStore;
     const store = deletesUsers ? await deleteStoreUsers(session, plan, selection.names) : undefined;
 
@@ -68,8 +75,22 @@ export function endCredentials(
     const stillWorks = (await listCredentials(session, plan, names, view)).filter(
       ({ kind, user }) => kind !== 'password' || !hasNewPassword(user),
     );
-    return { ...revocation, names, complete: view.journalRead, passwords, store, stillWorks };
+    const serials = revoked.map(({ serial }) => serial);
+    return { ...revocation, names, serials, complete: view.journalRead, passwords, store, stillWorks };
   });
+}
+
+/** A repeated command has revoked nothing, and tries the earlier revocations again. */
+async function revokedEntries(
+  { dir, now }: Session,
+  plan: Plan,
+  selection: CredentialSelection,
+  serials: readonly string[],
+): Promise<readonly LedgerEntry[]> {
+  if (selection.kind === 'certificates') return selection.entries;
+  const names = selection.kind === 'users' ? selection.names : [selection.device.user];
+  const all = await revokedCertificatesOf(plan, dir, names, now());
+  return serials.length === 0 ? all : all.filter(({ serial }) => serials.includes(serial));
 }
 
 const isCompromise = (selection: CredentialSelection): selection is CertificateSelection =>

@@ -8,6 +8,8 @@ import { readRoster } from '../../access/records/roster.js';
 import type { PortalView } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
+import { isAccepted } from '../../probes/revocations.js';
+import { membersOf, type Verification } from '../../probes/verification.js';
 import { formatTimestamp, quoteIfNeeded } from '../../text/shown.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import type { Session } from '../../workspace/session.js';
@@ -17,6 +19,7 @@ import { type OpenConnections, observeOpenConnections } from './connections.js';
 
 export type Credential =
   | OpenConnections
+  | AcceptedCertificate
   | ({ readonly user: string } & (
       | { readonly kind: 'certificate'; readonly serial: string; readonly validUntil: string }
       /** A key whose certificate the portal renews. */
@@ -25,6 +28,25 @@ export type Credential =
       | { readonly kind: 'request'; readonly role: string }
       | { readonly kind: 'password' | 'sign-in' | 'job-token' }
     ));
+
+/** A revoked certificate that gives access at these members. */
+export interface AcceptedCertificate {
+  readonly kind: 'revoked-certificate';
+  readonly user: string;
+  readonly serial: string;
+  readonly members: readonly string[];
+}
+
+export function acceptedCertificates(verifications: readonly Verification[]): readonly AcceptedCertificate[] {
+  const working = verifications.filter((each) => each.outcome === 'refuted' && isAccepted(each));
+  const users = new Map(working.map(({ serial = '', subject }) => [serial, subject]));
+  return [...users].map(([serial, user]) => ({
+    kind: 'revoked-certificate',
+    user,
+    serial,
+    members: membersOf(working.filter((each) => each.serial === serial)),
+  }));
+}
 
 export const isOpenConnection = (credential: Credential): credential is OpenConnections =>
   credential.kind === 'connections' || credential.kind === 'watches';
@@ -124,6 +146,8 @@ export function describeCredential(credential: Credential): string {
   switch (credential.kind) {
     case 'certificate':
       return `certificate ${credential.serial}: valid, expires ${credential.validUntil}`;
+    case 'revoked-certificate':
+      return `certificate ${credential.serial}: revoked, but still accepted at ${credential.members.join(', ')}`;
     case 'device':
       return `device ${quoteIfNeeded(credential.name ?? 'unnamed')} (${credential.id.slice(0, 8)}): ${credential.state}, renewed ${credential.renewed}`;
     case 'password':

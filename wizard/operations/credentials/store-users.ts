@@ -11,7 +11,6 @@ const timeoutMs = 10_000;
 
 export type StoreDeletion =
   | {
-      readonly authIsOn: boolean;
       /** The users that the store had, with their roles. */
       readonly deleted: ReadonlyMap<string, readonly string[]>;
     }
@@ -24,8 +23,7 @@ export async function deleteStoreUsers(
   names: readonly string[],
 ): Promise<StoreDeletion> {
   const deleteAll = async (client: EtcdClient): Promise<StoreDeletion> => {
-    const { enabled: authIsOn } = await withTimeout(timeoutMs, signal, (late) => client.auth.status({ signal: late }));
-    const known = new Set(await client.auth.userList({ signal, timeoutMs }));
+    const known = new Set(await withTimeout(timeoutMs, signal, (late) => client.auth.userList({ signal: late })));
     const deleted = new Map<string, readonly string[]>();
     await mapConcurrent(names, async (name) => {
       // Delete the record first: without it the portal treats the user as a plan user, and grants no access.
@@ -34,7 +32,7 @@ export async function deleteStoreUsers(
       deleted.set(name, await client.auth.userGet(name, { signal, timeoutMs }));
       await deleteUser(client.auth, name, signal);
     });
-    return { authIsOn, deleted };
+    return { deleted };
   };
   try {
     return await withRootClient(plan, dir, deleteAll);

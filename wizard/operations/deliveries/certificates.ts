@@ -36,6 +36,20 @@ export async function uploadCertificates(session: Session, plan: Plan): Promise<
   await printPendingHostChanges(session, plan);
 }
 
+/**
+ * Uploads the revocation list where that is confirmed, so that members can be tried with it.
+ * @returns the failure of the upload, which the caller throws after it has reported the rest
+ */
+export async function deliverRevocations(session: Session, plan: Plan): Promise<Error | undefined> {
+  try {
+    await uploadCertificates(session, plan);
+    return undefined;
+  } catch (error) {
+    if (session.signal.aborted || !(error instanceof Error)) throw error;
+    return error;
+  }
+}
+
 export async function printPendingHostChanges({ report, dir }: Session, plan: Plan): Promise<void> {
   const pending = await runtimeFor(plan).driver.pendingChanges(dir);
   const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];

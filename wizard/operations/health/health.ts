@@ -3,6 +3,7 @@ import type { InventoryEntry } from '../../certificates/inventory/entry.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Plan } from '../../plan/plan.js';
+import type { Verification } from '../../probes/verification.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import type { PlannedApply } from '../apply/changes.js';
@@ -29,6 +30,8 @@ export interface ClusterHealth {
   /** Undefined unless a member has a leader. */
   readonly access: LiveAccess | undefined;
   readonly openConnections: readonly OpenConnections[];
+  /** The revocations that were not confirmed before, as the serving members treat them now. */
+  readonly revocations?: readonly Verification[];
   /** Whether enabling auth could lock out a Kubernetes API server. */
   readonly servesKubernetesWithoutAuth: boolean;
   readonly unfinishedRecovery: string | undefined;

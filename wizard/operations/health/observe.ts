@@ -11,6 +11,7 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { mapConcurrent, successfulResults } from '../../execution/concurrent.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
+import { probeRevocations } from '../../probes/revocations.js';
 import { savedBackups } from '../../store/backup-files.js';
 import { servesKubernetes, withRootClient } from '../../store/client.js';
 import { responseTimeoutMs } from '../../store/health.js';
@@ -124,6 +125,10 @@ async function observeMembers(
     openConnections: known
       ? await findOpenConnections(reachable, workspace, { ...known.facts, authIsOn: known.authIsOn })
       : [],
+    revocations: await probeRevocations(
+      { ...workspace, plan: reachable },
+      ({ subject }) => known?.facts.store.users.has(subject) === true,
+    ),
     servesKubernetesWithoutAuth: known?.authIsOn === false && (await hasKubernetesData(workspace)),
     unfinishedRecovery: await findUnfinishedRecovery(plan, workspace),
     waitingRequests:

@@ -19,6 +19,7 @@ import { fileProblems } from './files.js';
 import { type Health, ifReadable } from './health.js';
 import { hostProblems, memberProblems } from './members.js';
 import { requestFindings } from './requests.js';
+import { revocationProblems } from './revocations.js';
 import { upkeepProblems } from './upkeep.js';
 
 /** Errors first, then warnings, then notes. */
@@ -32,6 +33,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
     ...hostProblems(health),
     ...accessProblems(health),
+    ...revocationProblems(health),
     ...requestFindings(ifReadable(health.cluster)?.waitingRequests ?? []),
     ...rotationFindings(rotation.stage, rotation.replacesKeys),
     ...upkeepProblems(health, now),

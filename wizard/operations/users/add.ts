@@ -8,6 +8,12 @@ import { command } from '../../errors/hints.js';
 import { withGrants, withoutUser, withUser } from '../../plan/edit-text.js';
 import { invitedUsersOf, type Plan, type Role, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
+import { activeRoles } from '../../plan/until.js';
+import { type Probe, probeMembers } from '../../probes/members.js';
+import { refuseReadmission } from '../../probes/readmission.js';
+import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
+import { kitProbe, userRolesProbe } from '../../probes/users.js';
+import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withRootClient } from '../../store/client.js';
 import type { AuthorityContext } from '../../workspace/authority.js';
@@ -15,7 +21,8 @@ import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
 import { applyPlanFiles } from '../apply/files.js';
-import { certificatesOutsideKit } from './certificates.js';
+import { deliverRevocations } from '../deliveries/certificates.js';
+import { certificatesOutsideKit, hasRevokedKit, revokedCertificatesOf } from './certificates.js';
 import { addUserAccess, updateGrants } from './grants.js';
 import { withProposedRole } from './own-role.js';
 import { printRevokedUsers } from './reconcile-report.js';
@@ -65,7 +72,10 @@ export async function addUsers(
     return addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
   };
   return withLock(dir, { signal }, async () => {
+    const before = await previewPlanEdit(dir, (text) => text);
+    const planned = new Set(usersOf(before).map(({ name }) => name));
     await revokeAccessOfReusedNames(options, edit, users, 'portal');
+    for (const { name } of users) if (planned.has(name)) await refuseRevokedKit(dir, name);
     const plan = await editPlan(dir, edit, invalidUserError);
     await applyPlanFiles(session, plan, { users: users.map(({ name }) => name) });
     const [first, ...others] = users;
@@ -83,6 +93,23 @@ function refuseInvitedUser(plan: Plan, name: string): void {
     `${name} was invited, and gets client kits from the portal; nothing was changed`,
     `for another person, choose another name. For another device: ${command('invite', name)}; for another role: ${command('user grant', name, 'ROLE')}`,
   );
+}
+
+/** Tries the kits of new users at every member. A key that is not in DIR can't be tried. */
+export async function verifyAddedUsers(session: Session, added: NonEmpty<AddedUser>): Promise<readonly Verification[]> {
+  const target = { ...session, plan: added[0].plan };
+  const probes: Probe[] = [];
+  const untried: Verification[] = [];
+  for (const { user, store } of added) {
+    const statement = { claim: 'kit-works', subject: user.name } as const;
+    if (!store.reached) untried.push({ ...statement, ...unverified('the cluster does not respond') });
+    else if (user.key === undefined) probes.push(kitProbe(target, user.name));
+    else {
+      untried.push({ ...statement, ...unverified('only the user has its key') });
+      probes.push(userRolesProbe(user.name, 'granted', activeRoles(user, session.now())));
+    }
+  }
+  return [...(await probeMembers(target, probes)), ...untried];
 }
 
 /** Records in the history which roles these users have now. @throws ClusterError */
@@ -117,6 +144,33 @@ export async function revokeAccessOfReusedNames(
   const names = users.map(({ name }) => name);
   for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
     await printRevokedUsers(options.session, before, revoked, 'earlier users with the same name');
+  const known = new Set(usersOf(before).map(({ name }) => name));
+  await requireUnusedNames(
+    options,
+    before,
+    names.filter((name) => !known.has(name)),
+  );
+}
+
+/** Tries whether the revoked certificates with these names are rejected. @throws WizardError `answer-refused` */
+async function requireUnusedNames({ session, dir, now }: PlanEditOptions, plan: Plan, names: readonly string[]) {
+  const revoked = names.length === 0 ? [] : await revokedCertificatesOf(plan, dir, names, now);
+  const target = { ...session, plan };
+  if (revoked.length > 0) {
+    await expectRejection(session, plan, revoked);
+    await deliverRevocations(session, plan);
+    await confirmRevocations(target, ({ subject }) => names.includes(subject));
+  }
+  await refuseReadmission(target, names);
+}
+
+/** @throws WizardError `answer-refused` */
+async function refuseRevokedKit(dir: string, name: string): Promise<void> {
+  if (!(await hasRevokedKit(dir, name))) return;
+  const what = `${name} is a user already, whose certificate is revoked; nothing was changed`;
+  throw new WizardError('answer-refused', what, {
+    hint: [{ text: 'to issue a new one', command: ['cert', 'renew', name, '--new-key'] }],
+  });
 }
 
 export const addUsersEdit =

@@ -3,7 +3,7 @@ import { type Ledger, type LedgerEntry, readCertificates, resolveProfile, stateO
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
-import { withDirLedger } from '../../workspace/authority.js';
+import { withDirLedger, withDirLedgers } from '../../workspace/authority.js';
 import { kitFiles } from '../../workspace/layout.js';
 
 // Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile.
@@ -29,6 +29,27 @@ export const certificatesIssuedTo = (ledger: Ledger, { name, plan }: UserInPlan,
 
 export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Date): readonly LedgerEntry[] =>
   certificatesIssuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
+
+/** The revoked certificates of these users that have not expired, in the ledger of any trusted CA. */
+export function revokedCertificatesOf(
+  plan: Plan,
+  dir: string,
+  names: readonly string[],
+  now: Date,
+): Promise<readonly LedgerEntry[]> {
+  return withDirLedgers({ dir }, (ledgers) => {
+    const all = ledgers.flatMap((ledger) => names.flatMap((name) => certificatesIssuedTo(ledger, { name, plan }, now)));
+    const revoked = all.filter(({ revocation, notAfter }) => revocation !== undefined && Date.parse(notAfter) > +now);
+    return [...new Map(revoked.map((entry) => [entry.serial, entry])).values()];
+  });
+}
+
+/** Whether the user's client kit in DIR has a revoked certificate. `apply` does not replace that. */
+export async function hasRevokedKit(dir: string, name: string): Promise<boolean> {
+  const [certificate] = await readCertificates(join(dir, kitFiles(name).certificate)).catch(() => []);
+  if (certificate === undefined) return false;
+  return withDirLedger({ dir }, (ledger) => ledger.revocationOf(certificate.serial) !== undefined);
+}
 
 /** Valid certificates of the user that are not in the client kit. */
 export async function certificatesOutsideKit(

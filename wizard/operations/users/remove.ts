@@ -13,8 +13,13 @@ import { usageError } from '../../errors/usage.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
+import { probeMembers } from '../../probes/members.js';
+import { hasKnownCertificate } from '../../probes/readmission.js';
+import { userRemovedProbe } from '../../probes/users.js';
+import type { Verification } from '../../probes/verification.js';
 import { withRootClient } from '../../store/client.js';
 import { didYouMean } from '../../text/nearest.js';
+import { recordRemovalOfAdoptedUsers, removedAdoptedUsers } from '../../workspace/adoption.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
@@ -25,13 +30,14 @@ import type { Workspace } from '../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply/files.js';
 import { closeConnections } from '../credentials/connections.js';
 import { endCredentials } from '../credentials/end.js';
-import { type Credential, isOpenConnection } from '../credentials/list.js';
+import { acceptedCertificates, type Credential, isOpenConnection } from '../credentials/list.js';
 import { deleteStoreUsers, type StoreDeletion } from '../credentials/store-users.js';
+import { verifyEndedCredentials } from '../credentials/verify.js';
+import { deliverRevocations } from '../deliveries/certificates.js';
 import { isUnreachable, type PlanEditOptions } from './add.js';
 import { certificatesIssuedTo } from './certificates.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
 import { deleteRemovalRecord } from './revoke.js';
-import { findMembersAcceptingUser } from './still-admitted.js';
 
 export interface RemoveUserOptions extends PlanEditOptions {
   readonly name: string;
@@ -48,10 +54,9 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly stillWorks: readonly Credential[];
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
-  /** With auth disabled, only the revocation list blocks access. */
-  readonly authIsOn: boolean;
-  /** While auth is disabled: the members that still accept the user's certificates. */
-  readonly admittedBy: readonly string[];
+  readonly verifications: readonly Verification[];
+  /** Why the revocation list is not on all hosts. The caller throws it after its report. */
+  readonly uploadFailure: Error | undefined;
   /** Whether open watches were closed: etcd checks permissions only when a watch starts. */
   readonly watchesEnded: boolean;
   /** Leases on keys that the user could write. */
@@ -93,6 +98,9 @@ const nothingRevoked = {
   complete: true,
   store: undefined,
   stillWorks: [],
+  names: [],
+  serials: [],
+  passwords: [],
 } as const;
 
 async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
@@ -110,9 +118,9 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     ? await endCredentials(session, plan, { kind: 'users', names: [name], fromStore: true })
     : nothingRevoked;
   const { result: revoked, later, listed, delivered, complete } = ended;
+  if (!hasCa) await recordRemovalOfAdoptedUsers(dir, [name]);
   const deletion = ended.store ?? (await deleteStoreUsers(session, plan, [name]));
   const store = storeOutcome(deletion);
-  const authIsOn = 'failure' in deletion || deletion.authIsOn;
   const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
   const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(options, plan, roles);
   if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
@@ -121,7 +129,6 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   // On servers, a restart needs a separate confirmation.
   const restarts = mayWatch && workspace.runtime.driver.control === 'processes';
   const watchesEnded = workspace.engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
-  const admittedBy = authIsOn ? [] : await findMembersAcceptingUser(name, plan, dir, options.signal);
   const next = await editPlan(dir, edit);
   const kit = await moveToRetired(dir, kitFolder(name), now);
   await applyPlanFiles(session, next, { users: [name] });
@@ -134,16 +141,23 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
     throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
   }
+  const uploadFailure = await deliverRevocations(session, next);
+  const [certificates, inStore] = await Promise.all([
+    verifyEndedCredentials(session, next, ended),
+    probeMembers({ ...session, plan: next }, [userRemovedProbe(name, await hasUnrevokedCertificates(options, hasCa))]),
+  ]);
+  const verifications = [...inStore, ...certificates];
+  const left = ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each)));
   return {
     revoked,
     later,
     listed,
     delivered,
     complete,
-    authIsOn,
-    admittedBy,
+    verifications,
+    uploadFailure,
     store,
-    stillWorks: ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each))),
+    stillWorks: [...left, ...acceptedCertificates(verifications)],
     watchesEnded,
     leases,
     leasesUnseen: unseen,
@@ -151,6 +165,12 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     kit,
     plan: next,
   };
+}
+
+/** Certificates from before an adoption can only be revoked with the CA key, and if they were found. */
+async function hasUnrevokedCertificates({ dir, name, now }: RemoveUserOptions, hasCa: boolean): Promise<boolean> {
+  if (!hasCa) return true;
+  return (await removedAdoptedUsers(dir)).includes(name) && !(await hasKnownCertificate(dir, name, now));
 }
 
 type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;

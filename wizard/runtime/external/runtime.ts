@@ -55,9 +55,7 @@ export function externalRuntime(plan: Plan): Runtime {
           `use that tool, then update the plan with ${command('adopt')}`,
         );
       },
-      describeCrlCopies: async (dir) => [
-        `the members only reject these certificates if their --client-crl-file is a copy of ${join(dir, crl)}`,
-      ],
+      describeCrlCopies: async () => [],
       foreignMembers: async () => plan.members.map(({ name }) => name),
     },
     texts: textsOf(kubeadm !== undefined),

@@ -79,8 +79,11 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     ),
   async describeCrlCopies(dir, members) {
     if (!isFilesOnly(plan) && (await isDeployed(dir))) return [];
-    const copies = members.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
-    return ['copy the new list to the hosts of the members:', ...copies];
+    // An adopted member does not read that path.
+    const adopted = await adoptedMembers(dir);
+    const own = members.filter((member) => !adopted?.has(member));
+    const copies = own.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
+    return own.length === 0 ? [] : ['copy the new list to the hosts of the members:', ...copies];
   },
   async openRollout(session, request) {
     const { HostDriver } = await import('./driver.js');

@@ -84,7 +84,7 @@ function driverOf(plan: Plan): MemberDriver {
     isManaged: async () => true,
     pendingChanges: async () => [],
     confirmChange: async () => true,
-    describeCrlCopies: async () => ['members on this machine use the new list'],
+    describeCrlCopies: async () => [],
     checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
     openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),

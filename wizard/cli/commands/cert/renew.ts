@@ -17,12 +17,15 @@ import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import type { RenewedHostCertificate } from '../../../operations/kubeadm-certificates.js';
-import { type Member, type Plan, rootUserAndRole } from '../../../plan/plan.js';
+import { kitUsersOf, type Member, type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
+import { probeMembers } from '../../../probes/members.js';
+import { kitProbe } from '../../../probes/users.js';
+import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
-import { issuedFolder, kitsFolder, membersFolder } from '../../../workspace/layout.js';
+import { issuedFolder, kitFiles, kitsFolder, membersFolder } from '../../../workspace/layout.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -63,9 +66,11 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
   }
   const after = dryRun ? chosen : await readCertificates(chosen, dir, now());
   const remote = await renewOnHosts(context, plan, onHosts, given);
+  const verifications = given.newKey === true && !dryRun ? await verifyNewKits(context, plan, chosen) : [];
   if (given.json === true) {
     const entries = await readFileEntries(plan, context, after);
-    terminal.json({ renewed: [...entries.map((each) => inventoryEntryJson(each, now())), ...(remote ?? [])] });
+    const renewed = [...entries.map((each) => inventoryEntryJson(each, now())), ...(remote ?? [])];
+    terminal.json({ renewed, verifications: verificationsJson(verifications) });
   } else {
     const rows = [
       ...after.map(({ name, certificate }) => [name, expiryText(certificate?.notAfter)]),
@@ -80,7 +85,19 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
     terminal.say(summary(chosen, plan, dryRun, onlyDue));
   if (!dryRun) suggestNextSteps(context, chosen);
   if (!dryRun && given.newKey === true) await suggestRevocation(context, chosen);
-  return remote === undefined ? exitCodes.pending : exitCodes.done;
+  const code = reportVerifications(terminal, verifications);
+  return remote === undefined ? exitCodes.pending : code;
+}
+
+/** A new key restores the access of a user whose certificate was revoked. */
+function verifyNewKits(context: Context, plan: Plan, renewed: readonly ManagedCertificate[]) {
+  const paths = new Set(renewed.map(({ artifact }) => artifact.path));
+  const users = kitUsersOf(plan).filter(({ name }) => paths.has(kitFiles(name).certificate));
+  const target = { ...context, plan };
+  return probeMembers(
+    target,
+    users.map(({ name }) => kitProbe(target, name)),
+  );
 }
 
 const maxNamesShown = 10;

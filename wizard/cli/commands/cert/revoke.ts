@@ -12,6 +12,7 @@ import {
 import { certificateDeviceId } from '../../../access/records/devices.js';
 import type { IssuedCertificate } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
+import { requireCa } from '../../../artifacts/missing-ca.js';
 import { resolveCertificateFiles } from '../../../certificates/earlier.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import {
@@ -22,11 +23,13 @@ import {
   updateCrl,
 } from '../../../certificates/revoking.js';
 import { engineFor } from '../../../engine/engines.js';
+import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
 import { endCredentials, findLeakedPasswords } from '../../../operations/credentials/end.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
+import { verificationsJson } from '../../../probes/verification.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
@@ -117,11 +120,12 @@ function ofSameDevices(
   ];
 }
 
-export async function certRevokeCommand(context: Context, given: Options<'cert revoke'>): Promise<void> {
+export async function certRevokeCommand(context: Context, given: Options<'cert revoke'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   const now = context.now();
   const reason = parseReason(given);
   const plan = await readPlanOrStandalone(context);
+  await requireCa(plan, dir);
   const { issued, renewable } = await synchronizePortal(plan, dir, now);
   const names = await resolveCertificateFiles(context, given.names);
   const { chosen, spared } = await withDirLedgers(context, (ledgers) => {
@@ -160,18 +164,24 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
     if (result.length + delivered.length + leaked.length === 0 && listed === undefined) terminal.say('nothing to do');
     for (const line of await describeCrlDistribution(plan, dir, ended)) terminal.say(line);
   }
-  const stillWorks = await concludeRevocation(context, given, plan, ended);
-  // Such as the certificate of a member, of the portal's CA, or for the gateway.
-  if (!engineFor(plan).closesRevokedConnections && valid.some(({ subject }) => !ended.names.includes(subject)))
-    terminal.warnOnce(unobservedConnectionsWarning);
-  if (given.json === true)
-    return terminal.json({ reason, revoked: result, listed, delivered: delivered.map(({ path }) => path), stillWorks });
-  for (const { kind, user } of stillWorks)
-    if (kind === 'password' && reason !== 'key-compromise' && reason !== 'superseded')
-      terminal.say(`note: to replace the password too: ${command('cert revoke', user, '--reason', 'key-compromise')}`);
-  for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
-  for (const entry of spared)
-    terminal.say(`note: ${title(entry)}, is for the same key and stays valid: ${command('cert revoke', entry.serial)}`);
+  return concludeRevocation(context, given, plan, ended, async ({ stillWorks, verifications }) => {
+    // Such as the certificate of a member, of the portal's CA, or for the gateway.
+    if (!engineFor(plan).closesRevokedConnections && valid.some(({ subject }) => !ended.names.includes(subject)))
+      terminal.warnOnce(unobservedConnectionsWarning);
+    const paths = delivered.map(({ path }) => path);
+    const json = { reason, revoked: result, listed, delivered: paths, stillWorks };
+    if (given.json === true) return terminal.json({ ...json, verifications: verificationsJson(verifications) });
+    for (const { kind, user } of stillWorks)
+      if (kind === 'password' && reason !== 'key-compromise' && reason !== 'superseded')
+        terminal.say(
+          `note: to replace the password too: ${command('cert revoke', user, '--reason', 'key-compromise')}`,
+        );
+    for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
+    for (const entry of spared)
+      terminal.say(
+        `note: ${title(entry)}, is for the same key and stays valid: ${command('cert revoke', entry.serial)}`,
+      );
+  });
 }
 
 /** @throws WizardError `usage` */

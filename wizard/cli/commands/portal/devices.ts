@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Device } from '../../../access/records/devices.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
-import { WizardError } from '../../../errors/errors.js';
+import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { endCredentials } from '../../../operations/credentials/end.js';
@@ -10,6 +10,7 @@ import { describeCrlDistribution } from '../../../operations/deliveries/certific
 import { readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
+import { verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
@@ -84,7 +85,7 @@ function chooseDevice(devices: readonly Device[], { device: wanted, user }: Opti
   return found;
 }
 
-export async function deviceRevokeCommand(context: Context, given: Options<'device revoke'>): Promise<void> {
+export async function deviceRevokeCommand(context: Context, given: Options<'device revoke'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const device = chooseDevice((await synchronizePortal(plan, dir, context.now())).devices, given);
@@ -100,6 +101,8 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
     terminal.done(`revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`);
     for (const line of await describeCrlDistribution(plan, dir, ended)) terminal.say(line);
   }
-  const stillWorks = await concludeRevocation(context, given, plan, ended);
-  if (given.json === true) terminal.json({ user: device.user, device: device.id, revoked: ended.result, stillWorks });
+  return concludeRevocation(context, given, plan, ended, ({ stillWorks, verifications }) => {
+    const json = { user: device.user, device: device.id, revoked: ended.result, stillWorks };
+    if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
+  });
 }

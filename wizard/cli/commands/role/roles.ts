@@ -8,7 +8,7 @@ import {
 } from '../../../access/rights.js';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
-import { WizardError } from '../../../errors/errors.js';
+import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/roles.js';
@@ -16,6 +16,9 @@ import { createPlanEditOptions } from '../../../operations/users/add.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
 import { rolePresets } from '../../../plan/presets.js';
+import { probeMembers } from '../../../probes/members.js';
+import { rolePermissionsProbe } from '../../../probes/users.js';
+import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
@@ -41,14 +44,19 @@ async function change(
   context: Context,
   given: Options<'role add' | 'role grant' | 'role revoke'>,
   operation: typeof addRole,
-): Promise<EffectivePermissions> {
+): Promise<{ readonly allowed: EffectivePermissions; readonly verifications: readonly Verification[] }> {
   const role = roleFrom(given);
   await requirePlanFile(context);
   const allowed = await operation(createPlanEditOptions(context), role);
   const permissions = formatPermissions(allowed);
-  if (given.json === true) context.terminal.json({ name: role.name, permissions });
+  const kind = operation === revokePermissions ? 'revoked' : 'granted';
+  // A new role has no user yet.
+  const probes = operation === addRole ? [] : [rolePermissionsProbe(role.name, kind, allowed)];
+  const verifications = await probeMembers({ ...context, plan: await readPlan(context) }, probes);
+  if (given.json === true)
+    context.terminal.json({ name: role.name, permissions, verifications: verificationsJson(verifications) });
   else context.terminal.done(`role ${quoteIfNeeded(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
-  return allowed;
+  return { allowed, verifications };
 }
 
 export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
@@ -63,16 +71,18 @@ export async function roleAddCommand(context: Context, given: Options<'role add'
   context.terminal.next('to an existing one', command('user grant NAME', given.name));
 }
 
-export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<void> {
-  await change(context, given, grantPermissions);
+export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<ExitCode> {
+  const { verifications } = await change(context, given, grantPermissions);
+  return reportVerifications(context.report, verifications);
 }
 
-export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<void> {
-  const allowed = await change(context, given, revokePermissions);
+export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<ExitCode> {
+  const { allowed, verifications } = await change(context, given, revokePermissions);
   const revoked = toEffectivePermissions(roleFrom(given).permissions.map(fromPlanPermission));
   const kept = formatPermissions(subtractPermissions(revoked, subtractPermissions(revoked, allowed)));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
   await offerToCloseConnections(context, given, await readPlan(context));
+  return reportVerifications(context.report, verifications);
 }
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {

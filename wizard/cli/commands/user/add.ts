@@ -2,7 +2,7 @@ import { basename, join, resolve } from 'node:path';
 import { isFolder, PkiError, pathExists, subjectValues } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { type AccessOfUsers, describeRole } from '../../../access/resulting.js';
-import { command } from '../../../errors/hints.js';
+import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import {
   type AddedUser,
@@ -10,6 +10,7 @@ import {
   authDisabledWarning,
   createPlanEditOptions,
   notInStoreHint,
+  verifyAddedUsers,
 } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
 import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
@@ -18,6 +19,7 @@ import { formatNames } from '../../../operations/users/reconcile-report.js';
 import { observeUserAccess } from '../../../operations/users/report.js';
 import { type Role, rootUserAndRole, type User } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
+import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { kitFiles, kitFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -33,7 +35,7 @@ function warnOfExtraAccess(context: Context, { user, store }: AddedUser, access:
   if (store.reached && !store.authIsOn) context.terminal.warn(authDisabledWarning(user.name));
 }
 
-export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<void> {
+export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   const newRole = await newRoleOf(context, given);
   const roles =
@@ -51,7 +53,10 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   // Checked before anything is changed.
   for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
   const added = await addUsers(createPlanEditOptions(context), [first, ...more], newRole);
-  const access = added[0].store.reached ? await observeUserAccess(context, added[0].plan, names) : undefined;
+  const [access, verifications] = await Promise.all([
+    added[0].store.reached ? observeUserAccess(context, added[0].plan, names) : undefined,
+    verifyAddedUsers(context, added),
+  ]);
   for (const each of added) warnOfExtraAccess(context, each, access);
   if (until !== undefined) await explainGrantExpiry(context, added[0].plan);
   const passphrases =
@@ -61,7 +66,7 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   const isAlone = more.length === 0;
   if (given.json === true) {
     const users = added.map((each) => ({ ...addedJson(context, each, access), packed: packs.get(each.user.name) }));
-    terminal.json(isAlone ? users[0] : { users });
+    terminal.json({ ...(isAlone ? users[0] : { users }), verifications: verificationsJson(verifications) });
   } else {
     for (const file of packs.values()) terminal.result(terminal.path(file));
     for (const each of added) sayAdded(context, each, access);
@@ -69,11 +74,14 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   for (const [name, passphrase] of passphrases)
     terminal.say(`passphrase of ${isAlone ? 'the packed kit' : `${name}.kit`}: ${passphrase}`);
   if (packs.size > 0) terminal.say('it is shown only once and not stored: send it separately from the file');
-  if (given.json === true) return;
+  if (given.json !== true) sayHowToHandOut(context, packs, isAlone);
+  return reportVerifications(context.report, verifications);
+}
+
+function sayHowToHandOut({ terminal }: Context, packs: ReadonlyMap<string, string>, isAlone: boolean): void {
   for (const [name, file] of packs)
     terminal.say(`${isAlone ? 'the user' : name} then runs: quorate user kit ${quoteShellIfNeeded(basename(file))}`);
   if (packs.size > 0) return;
-  terminal.next('to test it', command('user kit', first.name));
   terminal.next('the client kit contains the private key: send it over a secure channel only');
   terminal.detail('to avoid sending a key, let users create it themselves: quorate user request');
 }
@@ -153,13 +161,15 @@ function printBeforeApproval(
   for (const access of names.map(present.of)) if (access.roles.length > 0) printAccess(context, access);
 }
 
-export async function userApproveCommand(context: Context, given: Options<'user approve'>): Promise<void> {
+export async function userApproveCommand(context: Context, given: Options<'user approve'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const file = given.file;
   // The user's kit may be a folder of the same name.
-  if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file))))
-    return approvePendingRequest(context, plan, given);
+  if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file)))) {
+    await approvePendingRequest(context, plan, given);
+    return exitCodes.done;
+  }
   const until = parseUntilOption(given, context.now());
   const roles = await rolesOf(context, given);
   const csr = await readCsrFile(file);
@@ -173,9 +183,15 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   warnOfExtraAccess(context, approved, access);
   if (until !== undefined) await explainGrantExpiry(context, approved.plan);
   const { user, fingerprint, spoken } = approved;
-  if (given.json === true) return terminal.json({ ...addedJson(context, approved, access), fingerprint, spoken });
+  const verifications = await verifyAddedUsers(context, [approved]);
+  if (given.json === true) {
+    const tried = verificationsJson(verifications);
+    terminal.json({ ...addedJson(context, approved, access), fingerprint, spoken, verifications: tried });
+    return reportVerifications(context.report, verifications);
+  }
   sayAdded(context, approved, access);
   terminal.say(`issued a certificate for ${user.name}, with the key ${spoken}`);
   const kit = terminal.path(join(dir, kitFolder(user.name)));
   terminal.say(`send the folder ${kit} to the user: it contains everything except their private key`);
+  return reportVerifications(context.report, verifications);
 }

@@ -1,9 +1,13 @@
+import type { ExitCode } from '../../../errors/errors.js';
 import { requireRole } from '../../../operations/roles.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { observeUserAccess } from '../../../operations/users/report.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
 import type { Plan } from '../../../plan/plan.js';
 import { rootUserAndRole } from '../../../plan/plan.js';
+import { probeMembers } from '../../../probes/members.js';
+import { userRolesProbe } from '../../../probes/users.js';
+import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
@@ -17,7 +21,7 @@ async function change(
   given: Options<'user grant'>,
   kind: RoleChange['kind'],
   until?: string,
-): Promise<Plan> {
+): Promise<{ readonly plan: Plan; readonly verifications: readonly Verification[] }> {
   const { terminal } = context;
   const { name: user, roles } = given;
   let held: readonly string[] = [];
@@ -31,20 +35,25 @@ async function change(
   }
   const plan = await readPlan(context, { allWarnings: held.length === 0 });
   const access = (await observeUserAccess(context, plan, [user]))?.of(user);
-  if (given.json === true) terminal.json({ name: user, roles: held, until, access: access?.roles });
+  const verifications = await probeMembers({ ...context, plan }, [userRolesProbe(user, kind, roles)]);
+  const json = { name: user, roles: held, until, access: access?.roles };
+  if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
   else printAccess(context, access);
-  return plan;
+  return { plan, verifications };
 }
 
-export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<void> {
+export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<ExitCode> {
   const before = await readPlan(context);
   for (const role of given.roles) if (role !== rootUserAndRole) requireRole(before, role);
   const present = given.until === undefined ? await observeUserAccess(context, before, [given.name]) : undefined;
   const until = await chooseEndDate(context, given, present?.of(given.name));
-  const plan = await change(context, given, 'granted', until);
+  const { plan, verifications } = await change(context, given, 'granted', until);
   if (until !== undefined) await explainGrantExpiry(context, plan);
+  return reportVerifications(context.report, verifications);
 }
 
-export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<void> {
-  await offerToCloseConnections(context, given, await change(context, given, 'revoked'), [given.name]);
+export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<ExitCode> {
+  const { plan, verifications } = await change(context, given, 'revoked');
+  await offerToCloseConnections(context, given, plan, [given.name]);
+  return reportVerifications(context.report, verifications);
 }

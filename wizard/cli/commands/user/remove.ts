@@ -3,7 +3,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { formatKey } from '../../../access/words.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { engineFor } from '../../../engine/engines.js';
-import { WizardError } from '../../../errors/errors.js';
+import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
@@ -13,6 +13,7 @@ import { describeLease, formatLeaseId } from '../../../operations/users/leases.j
 import { portalUnreachableWarning } from '../../../operations/users/reconcile-report.js';
 import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
+import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
@@ -23,7 +24,7 @@ import { offerToCloseConnections } from '../open-connections.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
-export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<void> {
+export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   const now = context.now();
   const name = given.name;
@@ -49,9 +50,11 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   );
   const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
-  const { admittedBy, complete, stillWorks } = removal;
+  const { complete, stillWorks, verifications, uploadFailure } = removal;
+  const admittedBy = membersOf(verifications.filter(isRefuted));
+  const tried = { admittedBy, stillWorks, verifications: verificationsJson(verifications) };
   if (given.json === true)
-    terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, admittedBy, stillWorks });
+    terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, ...tried });
   else {
     if (store === 'removed' && admittedBy.length === 0)
       terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
@@ -68,20 +71,15 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     kitUsersOf(plan).some((each) => each.name === name) &&
     !history.some((each) => each.user === name && each.kind === 'invited');
   if (!complete && !hadOnlyKit) terminal.warn(portalUnreachableWarning());
-  if (admittedBy.length > 0) {
-    const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
-    terminal.warn(`the access of ${name} has not ended: ${where}`);
-    const deliver = runtimeFor(plan).texts.deliver(dir);
-    const list =
-      deliver === undefined
-        ? 'start the members with --client-crl-file'
-        : `${deliver} makes members read the list (etcd's --client-crl-file)`;
-    terminal.hint(`${list}; or enable auth: ${command('bootstrap')}`);
+  const asking = uploadFailure === undefined ? given : { ...given, yes: true };
+  if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, asking, removal.plan, [name]);
+  if (typeof store !== 'string') {
+    const hint = 'start the cluster, then run the same command again to continue';
+    throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
   }
-  if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, given, removal.plan, [name]);
-  if (typeof store === 'string') return;
-  const hint = 'start the cluster, then run the same command again to continue';
-  throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
+  const code = reportVerifications(context.report, verifications);
+  if (uploadFailure !== undefined) throw uploadFailure;
+  return code;
 }
 
 const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): string =>

@@ -5,11 +5,17 @@ import { type PortalView, synchronizePortal } from '../../../access/records/sync
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
 import { command } from '../../../errors/hints.js';
-import { describeCredential, listCredentials, namesWithPassword } from '../../../operations/credentials/list.js';
+import {
+  acceptedCertificates,
+  describeCredential,
+  listCredentials,
+  namesWithPassword,
+} from '../../../operations/credentials/list.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
+import { probeRevocations } from '../../../probes/revocations.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../text/shown.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';
@@ -40,7 +46,9 @@ export async function userShowCommand(context: Context, given: Options<'user sho
     effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name),
   );
   const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
-  const credentials = await listCredentials(context, plan, users, view);
+  const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
+  const revocations = (await probeRevocations({ ...context, plan }, isOwn)).filter(isOwn);
+  const credentials = [...(await listCredentials(context, plan, users, view)), ...acceptedCertificates(revocations)];
   if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
   terminal.result(
     `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,

@@ -1,0 +1,145 @@
+// Tries whether members reject revoked certificates.
+
+import { join } from 'node:path';
+import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
+import { command, type Hint, type NextStep } from '../errors/hints.js';
+import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { readAdminTls } from '../store/client.js';
+import { quoteIfNeeded } from '../text/shown.js';
+import { withDirAuthority, withDirLedger } from '../workspace/authority.js';
+import { pkiFolder } from '../workspace/layout.js';
+import { listCaFolders } from '../workspace/rotation-stage.js';
+import type { Session } from '../workspace/session.js';
+import {
+  readUnconfirmedRevocations,
+  type UnconfirmedRevocation,
+  updateUnconfirmedRevocations,
+} from '../workspace/unconfirmed-revocations.js';
+import {
+  isCertificateRejected,
+  maxProbes,
+  type Probe,
+  type ProbedMember,
+  type ProbeTarget,
+  probeMembers,
+  tryRead,
+  withNewConnection,
+} from './members.js';
+import { readRolesAt } from './users.js';
+import { confirmed, refuted, type Verification } from './verification.js';
+
+export type RevocationTarget = ProbeTarget & Pick<Session, 'now'>;
+
+/** During a rotation, a certificate is tried with the CA that issued it. */
+async function groupByCaFolder(dir: string, entries: readonly LedgerEntry[]): Promise<Map<string, LedgerEntry[]>> {
+  const [, ...others] = await listCaFolders(dir);
+  const groups = new Map<string, LedgerEntry[]>();
+  let left = [...entries];
+  for (const folder of others) {
+    const own = await withDirLedger({ dir }, (ledger) => left.filter(({ serial }) => ledger.find(serial)), folder);
+    groups.set(folder, own);
+    left = left.filter((entry) => !own.includes(entry));
+  }
+  return groups.set(pkiFolder, left);
+}
+
+/**
+ * Records revoked certificates as unconfirmed, which needs the CA key and DIR's lock. Of many, only some are recorded:
+ * they are all in one revocation list.
+ */
+export async function expectRejection(session: Session, plan: Plan, revoked: readonly LedgerEntry[]): Promise<void> {
+  const { dir, now } = session;
+  const known = new Set((await readUnconfirmedRevocations(dir, now())).map(({ serial }) => serial));
+  const entries = revoked.filter(({ serial, notAfter }) => !known.has(serial) && Date.parse(notAfter) > +now());
+  if (entries.length === 0 || !hasCluster(plan)) return;
+  const key = await generateKey(plan.pki.keyType);
+  const added: UnconfirmedRevocation[] = [];
+  for (const [folder, own] of await groupByCaFolder(dir, entries.slice(0, maxProbes))) {
+    if (own.length === 0) continue;
+    await withDirAuthority(session, folder, async (authority) => {
+      for (const { serial, subject, notAfter } of own) {
+        const cert = await authority.standInFor({ serial, notAfter }, key);
+        added.push({ serial, subject, notAfter, cert, key: keyToPem(key) });
+      }
+    });
+  }
+  await updateUnconfirmedRevocations(dir, now(), (present) => [...added, ...present]);
+}
+
+/** How to make a member read the revocation list. */
+export async function enforcementSteps({ plan, dir }: ProbeTarget, member: string): Promise<readonly NextStep[]> {
+  const { driver, texts } = runtimeFor(plan);
+  const deliver = texts.deliver(dir);
+  if (!(await driver.foreignMembers(dir)).includes(member))
+    return [deliver === undefined ? { command: ['doctor'] } : { text: `to install the revocation list: ${deliver}` }];
+  const crl = join(dir, pkiFolder, authorityFiles.crlDer);
+  const byHand = { text: `to reject it, give each member a copy of ${crl} as its --client-crl-file` };
+  const takeover = { text: 'or let Quorate take over the members', command: ['deploy'] };
+  return driver.control === 'ssh' ? [byHand, takeover] : [byHand];
+}
+
+/** Removing the user ends the access on any etcd, if auth is enabled. */
+async function remedies(target: ProbeTarget, { member }: ProbedMember, user: string, authIsOn: boolean): Promise<Hint> {
+  const enforce = await enforcementSteps(target, member.name);
+  const isForeign = (await runtimeFor(target.plan).driver.foreignMembers(target.dir)).includes(member.name);
+  if (!isForeign || user === '' || user === rootUserAndRole) return enforce;
+  const text = authIsOn
+    ? `or end the user's access with ${command('user remove', user)}, and continue under a new name`
+    : `or enable auth with ${command('bootstrap')}, without a user ${quoteIfNeeded(user)}`;
+  return [...enforce, { text }];
+}
+
+/** A member that accepts the certificate gives it access, unless auth is enabled and there is no user of its name. */
+function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: UnconfirmedRevocation): Probe {
+  const owner = subject === '' ? `serial ${serial}` : quoteIfNeeded(subject);
+  return {
+    statement: { claim: 'certificate-rejected', subject: subject || serial, serial },
+    async run(at) {
+      const { ca = '' } = await readAdminTls(target.dir);
+      let authIsOn: boolean;
+      try {
+        const read = await withNewConnection(at.member, { ca, cert, key }, (client) => tryRead(client, at.call));
+        authIsOn = read !== 'allowed';
+      } catch (error) {
+        if (await isCertificateRejected(error, at)) return confirmed;
+        throw error;
+      }
+      // A certificate without a common name lets in any client that has a password.
+      const hasNoUser = authIsOn && subject !== '' && (await readRolesAt(at, subject)) === undefined;
+      if (hasNoUser) return { ...confirmed, claim: 'certificate-unusable' };
+      return refuted(`the revoked certificate of ${owner} still works`, await remedies(target, at, subject, authIsOn));
+    },
+  };
+}
+
+/** Whether the member has let the revoked certificate connect. */
+export const isAccepted = ({ claim, outcome }: Verification): boolean =>
+  claim === 'certificate-unusable' || (claim === 'certificate-rejected' && outcome === 'refuted');
+
+type Filter = (revocation: UnconfirmedRevocation) => boolean;
+
+/** Tries the unconfirmed revocations, and changes nothing. @param first those that matter most, if there are many */
+export async function probeRevocations(target: RevocationTarget, first: Filter): Promise<readonly Verification[]> {
+  const all = await readUnconfirmedRevocations(target.dir, target.now());
+  const others = all.filter((each) => !first(each));
+  const preferred = all.filter(first);
+  const tried = [...preferred, ...others.slice(0, Math.max(0, maxProbes - preferred.length))];
+  return probeMembers(
+    target,
+    tried.map((each) => revocationProbe(target, each)),
+  );
+}
+
+/** Like `probeRevocations`, and forgets those that every member enforces. Needs DIR's lock. @returns only the wanted ones */
+export async function confirmRevocations(target: RevocationTarget, wanted: Filter): Promise<readonly Verification[]> {
+  const { dir, now } = target;
+  const serials = new Set((await readUnconfirmedRevocations(dir, now())).filter(wanted).map(({ serial }) => serial));
+  const results = await probeRevocations(target, wanted);
+  const isEnforced = (serial: string): boolean => {
+    const own = results.filter((each) => each.serial === serial);
+    return own.length > 0 && own.every((each) => each.outcome === 'confirmed' && !isAccepted(each));
+  };
+  await updateUnconfirmedRevocations(dir, now(), (present) => present.filter(({ serial }) => !isEnforced(serial)));
+  return results.filter(({ serial }) => serials.has(serial ?? ''));
+}

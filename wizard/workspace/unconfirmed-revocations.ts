@@ -1,0 +1,34 @@
+// The revocations that some member has not been seen to enforce. Each has a certificate with which to try it, so that
+// `status` needs no CA key.
+
+import * as z from 'zod';
+import { StateSection } from './state.js';
+
+const revocationSchema = z.object({
+  serial: z.string(),
+  /** The common name of the revoked certificate; empty if it has none, or is unknown. */
+  subject: z.string(),
+  notAfter: z.string(),
+  /** A certificate with the same serial number and no user, and its key, in PEM. */
+  cert: z.string(),
+  key: z.string(),
+});
+
+export type UnconfirmedRevocation = z.infer<typeof revocationSchema>;
+
+const section = new StateSection('unconfirmedRevocations', z.array(revocationSchema));
+
+/** The latest first, without those whose certificates have expired. */
+export async function readUnconfirmedRevocations(dir: string, now: Date): Promise<readonly UnconfirmedRevocation[]> {
+  return ((await section.read(dir)) ?? []).filter(({ notAfter }) => Date.parse(notAfter) > now.getTime());
+}
+
+/** Call it with DIR's lock. */
+export async function updateUnconfirmedRevocations(
+  dir: string,
+  now: Date,
+  change: (present: readonly UnconfirmedRevocation[]) => readonly UnconfirmedRevocation[],
+): Promise<void> {
+  const changed = change(await readUnconfirmedRevocations(dir, now));
+  await section.write(dir, changed.length === 0 ? undefined : [...changed]);
+}
