@@ -153,6 +153,7 @@ export {
   isKeyPair,
   isRoot,
   isSignedBy,
+  issuersOf,
   keyMatchesCertificate,
   parseCertificate,
   pemOf,

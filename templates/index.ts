@@ -9,6 +9,7 @@ export {
   etcdctlSources,
   type Kit,
   kitEnvironment,
+  kitLoginLine,
   kitPowerShell,
   kitReadme,
   kitTestCommand,

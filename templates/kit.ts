@@ -13,6 +13,8 @@ export interface Kit {
   readonly environmentFile: string;
   /** The password file, if the user has a password. */
   readonly passwordFile?: string;
+  /** Whether the certificate does not sign in, so that every client needs the password. */
+  readonly needsPassword?: boolean;
   /** Human-readable permissions; empty for root, which has all of them. */
   readonly permissions: readonly string[];
   readonly isRoot: boolean;
@@ -44,6 +46,10 @@ export function kitEnvironment(kit: Kit): string {
   return [titleComment(kit), ...lines, ''].join('\n');
 }
 
+/** Makes etcdctl sign in with the password that is beside the certificate. It follows the other settings. */
+export const kitLoginLine = (user: string): string =>
+  `export ETCDCTL_USER=${quoteShellIfNeeded(user)}:"$(cat "$(dirname "$ETCDCTL_CERT")"/${quoteShellIfNeeded(`${user}.password`)})"`;
+
 /** The variables of PowerShell. @param folder an expression for the kit's folder */
 const powerShellLines = ({ endpoints, caFile, certificateFile, keyFile }: Kit, folder = '$PWD'): readonly string[] => [
   `$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoints.join(','))}`,
@@ -72,18 +78,25 @@ const permissionText = ({ isRoot, permissions }: Kit): string => {
   return `You can\n\n${permissions.map((permission) => `- ${permission}`).join('\n')}`;
 };
 
+function loginLines({ user, needsPassword }: Kit): Readonly<Record<'sh' | 'powerShell', readonly string[]>> {
+  if (needsPassword !== true) return { sh: [], powerShell: [] };
+  const password = `(Get-Content ${quotePowerShell(`${user}.password`)})`;
+  return { sh: [kitLoginLine(user)], powerShell: [`$env:ETCDCTL_USER = ${quotePowerShell(`${user}:`)} + ${password}`] };
+}
+
 /** The settings for etcdctl in the folder where the kit was unpacked. */
 function settings(kit: Kit): string {
   const files = { CACERT: kit.caFile, CERT: kit.certificateFile, KEY: kit.keyFile };
   const paths = Object.entries(files).map(([variable, path]) => [`ETCDCTL_${variable}`, fileName(path)] as const);
   const endpoints = kit.endpoints.join(',');
+  const login = loginLines(kit);
   return `In sh, bash, zsh and fish:
 
-${commands(`export ETCDCTL_ENDPOINTS=${quoteShell(endpoints)}`, ...paths.map(([name, file]) => `export ${name}="$PWD"/${quoteShellIfNeeded(file)}`))}
+${commands(`export ETCDCTL_ENDPOINTS=${quoteShell(endpoints)}`, ...paths.map(([name, file]) => `export ${name}="$PWD"/${quoteShellIfNeeded(file)}`), ...login.sh)}
 
 In PowerShell:
 
-${commands(...powerShellLines(kit))}`;
+${commands(...powerShellLines(kit), ...login.powerShell)}`;
 }
 
 /** The command with which a user tests a kit. It never writes, because any key may be in use, and prints no values. */
@@ -187,7 +200,7 @@ ${permissionText(kit)}
 
 | file | what it is |
 |---|---|
-| ${markdownCode(fileName(kit.certificateFile))} | your certificate; its common name is your user name, so you need no password |
+| ${markdownCode(fileName(kit.certificateFile))} | your certificate; ${kit.needsPassword ? 'this cluster also needs your user name and password' : 'its common name is your user name, so you need no password'} |
 ${keyRow(kit)}
 | ${markdownCode(fileName(kit.caFile))} | the CA certificate, to verify the servers |
 ${environmentRow(kit)}

@@ -1,12 +1,10 @@
-import { join } from 'node:path';
 import * as z from 'zod';
 import { intervalOf, withTimeout } from '#cluster';
-import { readClientFiles } from '#pki';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
+import { readAdminTls } from '../store/client.js';
 import { fetchPage } from '../store/pages.js';
 import { parseJson } from '../text/input.js';
-import { adminFiles } from '../workspace/admin-files.js';
 import { formatKeyInterval } from './words.js';
 
 const timeoutMs = 5_000;
@@ -51,9 +49,7 @@ const isLookup = ({ method, reason = '' }: z.infer<typeof pageSchema>[number]): 
 
 /** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
 export async function fetchDeniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
-  const files = await adminFiles(dir);
-  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
-  const tls = await readClientFiles({ ca, certificate, key });
+  const tls = await readAdminTls(dir);
   const requests: DeniedRequest[] = [];
   const unread: Denied['unread'][number][] = [];
   await mapConcurrent(plan.members, async (member) => {

@@ -1,10 +1,8 @@
-import { join } from 'node:path';
 import { ClusterError, withTimeout } from '#cluster';
-import { pathExists } from '#pki';
 import type { Plan } from '../plan/plan.js';
 import { withRootClient } from '../store/client.js';
 import { acceptsConnections } from '../store/health.js';
-import { adminFiles } from '../workspace/admin-files.js';
+import { hasAdminFiles } from '../workspace/admin-files.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
 import { addPasswordChanges, findPasswordDifferences, type PasswordDifference } from './passwords.js';
@@ -30,7 +28,7 @@ export async function detectAccessDrift(
   dir: string,
   signal: AbortSignal,
 ): Promise<AccessDrift | undefined> {
-  if (!(await pathExists(join(dir, (await adminFiles(dir)).certificate)))) return undefined;
+  if (!(await hasAdminFiles(dir))) return undefined;
   return computeDrift(await readLiveAccess(plan, dir, signal, plan.access.users));
 }
 

@@ -17,9 +17,8 @@ import {
 } from '../probes/members.js';
 import { confirmed, refuted, summarizeVerifications, type Verification } from '../probes/verification.js';
 import { connectToMembers, readAdminTls } from '../store/client.js';
-import { adminFiles } from '../workspace/admin-files.js';
 import { type AdminLogin, fallbackLogin } from '../workspace/admin-login.js';
-import { stateFile } from '../workspace/layout.js';
+import { kitFiles, stateFile } from '../workspace/layout.js';
 import { generatePassword } from '../workspace/passwords.js';
 import { deleteUser } from './reconcile.js';
 
@@ -55,8 +54,8 @@ export async function requireClientCertificates(target: ProbeTarget): Promise<vo
 }
 
 /** The etcdctl command that disables auth again. */
-export async function disableAuthCommand({ plan, dir }: Pick<ProbeTarget, 'plan' | 'dir'>): Promise<string> {
-  const { ca, certificate, key } = await adminFiles(dir);
+export function disableAuthCommand({ plan, dir }: Pick<ProbeTarget, 'plan' | 'dir'>): string {
+  const { ca, certificate, key } = kitFiles(rootUserAndRole);
   const files = Object.entries({ cacert: ca, cert: certificate, key });
   const flags = files.map(([flag, file]) => `--${flag} ${quoteShellIfNeeded(join(dir, file))}`);
   const endpoints = quoteShellIfNeeded(plan.members.map(clientUrl).join(','));
@@ -76,7 +75,7 @@ async function disableAuth(target: ProbeTarget, { user, password }: AdminLogin):
   } catch (cause) {
     if (hasCode(cause, 'auth-not-enabled')) return;
     if (!(cause instanceof ClusterError)) throw cause;
-    const byHand = `${await disableAuthCommand(target)} --user ${user}`;
+    const byHand = `${disableAuthCommand(target)} --user ${user}`;
     throw new WizardError('unverified', `auth may be enabled, and root has not signed in: ${cause.message}`, {
       cause,
       hint: `run ${command('bootstrap')} again, which tests it and undoes it if needed; or, with the password of fallbackLogin in ${join(target.dir, stateFile)}: ${byHand}`,

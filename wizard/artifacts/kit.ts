@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { privateMode } from '#pki';
-import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
+import { type Kit, kitEnvironment, kitLoginLine, kitReadme, markdownCode } from '#templates';
 import { readableExample } from '../access/example.js';
 import { fromPlanPermission, toEffectivePermissions } from '../access/rights.js';
 import type { PlanPermission } from '../plan/permissions.js';
@@ -45,6 +45,7 @@ function kitOf(plan: Plan, user: User, dir: string): Kit {
     environmentFile: join(dir, files.environment),
     keyIsElsewhere: user.key === 'elsewhere',
     ...(user.password ? { passwordFile: join(dir, files.password) } : {}),
+    ...(user.needsPassword ? { needsPassword: true } : {}),
     permissions: permissions.map(words),
     isRoot,
     ...(example === undefined ? {} : { example }),
@@ -69,14 +70,15 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
   return [
     { kind: 'folder', path: kitFolder(user.name), mode: privateFolderMode },
     ...(user.password ? [{ kind: 'password', path: files.password, user: user.name } as const] : []),
-    { kind: 'trust', path: files.ca },
+    { kind: 'trust', path: files.ca, withServerCas: true },
     certificateOf(plan, user),
     {
       kind: 'file',
       path: files.environment,
       mode: privateMode,
       title: `etcdctl settings of ${user.name}`,
-      content: addRelocation(kitEnvironment(kit), user.name),
+      content:
+        addRelocation(kitEnvironment(kit), user.name) + (kit.needsPassword ? `${kitLoginLine(user.name)}\n` : ''),
     },
     {
       kind: 'file',

@@ -5,6 +5,7 @@ import type { EngineName } from '../plan/plan.js';
 import { crlFileName, maxCrlBytes, pkiFolder } from '../workspace/layout.js';
 import {
   outgoingCaFolders,
+  readAdoptedServerCas,
   readTrustBundle,
   rotationReplacesKeys,
   serverCaFolder,
@@ -21,6 +22,8 @@ export interface PkiState {
   readonly replacesKeys: boolean;
   /** The trusted root certificates in PEM; undefined without a complete CA. */
   readonly trust: string | undefined;
+  /** Additional CA certificates with which clients verify the members of an adopted cluster, in PEM. */
+  readonly serverCas: string;
   /** Additional CA certificates with which the included store verifies revocation lists, in PEM. */
   readonly listSigners: string;
   /** SHA-256 of the members' revocation file; undefined if there is no list. */
@@ -36,12 +39,14 @@ export async function readPkiState(dir: string, now: Date): Promise<PkiState> {
   const servers = await serverCaFolder(dir);
   const folders = [pkiFolder, ...(await outgoingCaFolders(dir))];
   const serials = await Promise.all(folders.map((folder) => readCrlSerials(join(dir, folder, crlFileName))));
+  const trust = isWhole ? await readTrustBundle(dir) : undefined;
   return {
     now,
     authority,
     serverAuthority: servers === pkiFolder ? authority : await authorityState(join(dir, servers)),
     replacesKeys: await rotationReplacesKeys(dir),
-    trust: isWhole ? await readTrustBundle(dir) : undefined,
+    trust,
+    serverCas: trust === undefined ? '' : await readAdoptedServerCas(dir, trust),
     listSigners: isWhole ? await readCrlSigners(dir) : '',
     crl: { etcd: await crlDigest(dir, 'etcd'), included: await crlDigest(dir, 'included') },
     revokedSerials: new Set(serials.flatMap((each) => [...each])),

@@ -28,6 +28,7 @@ import { command } from '../errors/hints.js';
 import { withPeerDomain } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
 import { commonNameLengthMax } from '../plan/rules.js';
+import { isAdopted } from '../workspace/adoption.js';
 import { protectFromGit } from '../workspace/gitignore.js';
 import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
@@ -134,7 +135,8 @@ export const importCa = (
       const chain = validateAuthorityChain({ ...ca, key: authorityPublicKey(ca.key), now });
       await confirmWarnings([
         ...findPlanConflicts(await fitNewPlan(dir, plan, chain), dir, chain),
-        ...(await findLiveConflicts(plan, chain, signal)),
+        // The members of an adopted cluster may have a CA of their own.
+        ...((await isAdopted(dir)) ? [] : await findLiveConflicts(plan, chain, signal)),
       ]);
     }
     return [...(await importAuthority({ ...ca, folder, now })), ...(await adaptPlanFile(dir, plan))];

@@ -4,8 +4,8 @@ import { command, completeStoreHint } from './hints.js';
 // Hints for store errors, whose messages come from etcd and have none.
 
 const hints = (): Partial<Record<ClusterErrorCode, string>> => ({
-  'user-empty': 'auth is enabled: sign in with --cert and --key, or with --user',
-  'auth-failed': 'wrong user name or password; the password is read from QUORATE_PASSWORD',
+  'user-empty': `auth is enabled: sign in with --cert and --key, or with --user. For an adopted etcd without --client-cert-auth, export QUORATE_PASSWORD and run ${command('adopt --user root')}`,
+  'auth-failed': `wrong user name or password; the password is read from QUORATE_PASSWORD. If the one of an adopted etcd has changed: ${command('adopt --user root')}`,
   'permission-denied': 'sign in as a user with the role root',
   'invalid-auth-token': 'the login has expired: run the command again',
   unhealthy: `members refuse changes for 5 s after they connect: run the command again, or ${command('doctor')} if it still fails`,

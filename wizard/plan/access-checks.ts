@@ -25,7 +25,13 @@ export const accessChecks: readonly PlanCheck[] = [
 ];
 
 /** Applied only to plans, whose users have certificates. */
-export const userChecks: readonly PlanCheck[] = [lookAlikeUsers, usersNamedAsMembers, usersLikeHosts, keysElsewhere];
+export const userChecks: readonly PlanCheck[] = [
+  lookAlikeUsers,
+  usersNamedAsMembers,
+  usersLikeHosts,
+  keysElsewhere,
+  passwordsNeeded,
+];
 
 /**
  * Limits the role names listed, and the unknown names that get a suggestion, which needs a comparison with every role.
@@ -168,6 +174,12 @@ function keysElsewhere({ users }: PlanParts): PlanFinding[] {
         ? []
         : [errorFinding([...path, 'keyType'], `has no effect with key: ${value.key}`)]),
     ]);
+}
+
+function passwordsNeeded({ users }: PlanParts): PlanFinding[] {
+  return users
+    .filter(({ value }) => value.needsPassword === true && !value.password)
+    .map(({ path }) => errorFinding([...path, 'needsPassword'], 'needs password: true'));
 }
 
 function usersWithoutRoles({ users }: PlanParts): PlanFinding[] {

@@ -115,6 +115,8 @@ export const userSchema = z.strictObject({
   until: z.record(z.string(), stringWithRule(expiryRule)).exactOptional(),
   /** Whether the user can also sign in with a password. */
   password: z.boolean().default(false),
+  /** The cluster ignores the names in certificates, so the kit's settings sign in with the password. */
+  needsPassword: z.boolean().exactOptional(),
   /** For applications: the certificate lasts as long as the CA, instead of `pki.certDays`. */
   longLived: z.boolean().exactOptional(),
   /** Key type of the certificate; by default the plan's. */

@@ -13,7 +13,7 @@ const versionPageSchema = z.object({ quorate: z.string().regex(/^[\w.+-]{1,40}$/
 /** Root's certificate and the CA, for HTTP requests to members. */
 export async function rootTls(dir: string): Promise<TlsCredentials> {
   const files = await adminFiles(dir);
-  const read = async (path: string): Promise<string> => (await readTextIfPresent(join(dir, path))) ?? '';
+  const read = async (path = ''): Promise<string> => (path && (await readTextIfPresent(join(dir, path)))) ?? '';
   return { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
 }
 

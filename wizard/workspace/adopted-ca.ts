@@ -1,12 +1,13 @@
 // The CA of an adopted cluster. With any other CA in DIR, commands and backups could no longer connect.
 
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, type Certificate, haveSameKey, parseCertificates, pathExists, readCertificates } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { quoteValue } from '../text/shown.js';
 import { adminFiles, adoptedFiles } from './admin-files.js';
-import { isAdopted } from './adoption.js';
-import { pkiFolder } from './layout.js';
+import { isAdopted, recordAdoptedUsers } from './adoption.js';
+import { adoptedFolder, pkiFolder } from './layout.js';
 
 /** Compares keys: every kubeadm cluster names its CA etcd-ca, and a renewed CA certificate keeps its key. */
 const haveCommonCa = (some: readonly Certificate[], others: readonly Certificate[]): boolean =>
@@ -39,8 +40,16 @@ export async function requireAdoptedCa(dir: string, chain: readonly [Certificate
  */
 export async function requireSameCa(dir: string, pem: Buffer, where: string): Promise<void> {
   const own = await readFirstPresent(dir, [join(pkiFolder, authorityFiles.certificate), (await adminFiles(dir)).ca]);
-  if (own === undefined || haveCommonCa(own.certificates, parseCertificates(pem, where))) return;
+  if (own === undefined) return;
+  const adopted = (await readFirstPresent(dir, [adoptedFiles.ca]))?.certificates ?? [];
+  if (haveCommonCa([...own.certificates, ...adopted], parseCertificates(pem, where))) return;
   throw new WizardError('authority-differs', `${where} is a different CA than ${own.path}; no member was changed`, {
     hint: 'if this is the right cluster, adopt it into another folder with --dir',
   });
+}
+
+/** Call it when the CA is replaced: its certificates, known or not, are no longer accepted. */
+export async function forgetAdoptedCa(dir: string): Promise<void> {
+  await rm(join(dir, adoptedFolder), { recursive: true, force: true });
+  await recordAdoptedUsers(dir, undefined);
 }

@@ -1,7 +1,20 @@
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { authorityFiles, ensureFolder, pathExists, publicMode, readRootPem, replaceFile, syncFolder } from '#pki';
-import { adminFiles } from './admin-files.js';
+import {
+  authorityFiles,
+  ensureFolder,
+  haveSameKey,
+  parseCertificates,
+  pathExists,
+  pemOf,
+  publicMode,
+  readCertificates,
+  readRootPem,
+  readText,
+  replaceFile,
+  syncFolder,
+} from '#pki';
+import { adminFiles, adoptedFiles } from './admin-files.js';
 import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
 /**
@@ -83,12 +96,25 @@ export async function readTrustBundle(dir: string): Promise<string> {
   return [...new Set(await Promise.all(folders.map((folder) => readRootPem(join(dir, folder)))))].join('');
 }
 
-/** The path of a file with all trusted CAs. During a rotation, and in an adopted DIR without its CA, only client files have one. */
+/**
+ * The CAs that a cluster was adopted with, unless `trusted` has them, in PEM. Clients need them too: its members'
+ * certificates may be of another CA, or lack their chain. Members must not trust them for clients.
+ */
+export async function readAdoptedServerCas(dir: string, trusted: string): Promise<string> {
+  const path = join(dir, adoptedFiles.ca);
+  if (!(await pathExists(path))) return '';
+  const own = parseCertificates(Buffer.from(trusted), 'the trusted CAs');
+  return pemOf((await readCertificates(path)).filter((ca) => !own.some((each) => haveSameKey(each, ca))));
+}
+
+/** The path of a file with all trusted CAs. During a rotation, and in some adopted DIRs, only client files have one. */
 export async function trustBundlePath(dir: string): Promise<string> {
   const [own, client] = [join(dir, pkiFolder, authorityFiles.certificate), join(dir, (await adminFiles(dir)).ca)];
-  const usesClient =
-    (await outgoingCaFolders(dir)).length > 0 || (!(await pathExists(own)) && (await pathExists(client)));
-  return usesClient ? client : own;
+  if ((await outgoingCaFolders(dir)).length > 0) return client;
+  if (!(await pathExists(client))) return own;
+  if (!(await pathExists(own))) return client;
+  const isAdopted = await pathExists(join(dir, adoptedFiles.ca));
+  return isAdopted && (await readAdoptedServerCas(dir, await readText(own))) !== '' ? client : own;
 }
 
 // Marker files in the folder of a CA. They move with it, so they cannot disagree with the stage.

@@ -110,7 +110,7 @@ const users: Round = {
       },
     },
     {
-      edits: [set('access.users[eve].password', true)],
+      edits: [set('access.users[eve].password', true), set('access.users[eve].needsPassword', true)],
       outcome: 'in effect',
       check: async (cluster) => request(cluster, await passwordOf(cluster, 'eve', newKit(cluster, 'eve')), 'get /a/'),
       keeps: responds('eve', { 'get /a/': 'allowed' }),

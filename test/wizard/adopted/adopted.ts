@@ -1,4 +1,4 @@
-import { cp } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../certificates.js';
@@ -43,6 +43,8 @@ export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {
     async handOut(user: string, key: string): Promise<() => Promise<boolean>> {
       const folder = await temporaryFolder(t);
       await cp(join(dir, 'users', user), folder, { recursive: true });
+      const settings = join(folder, `${user}.env`);
+      await writeFile(settings, (await readFile(settings, 'utf8')).replaceAll(join(dir, 'users', user), folder));
       const put = `etcdctl --dial-timeout=2s --command-timeout=2s put ${key} 1`;
       return async () => (await inKit(folder, user, put)).stdout === 'OK\n';
     },

@@ -83,6 +83,7 @@ export const rows = {
 
 const wording: Readonly<Record<Exclude<Credential['kind'], Open>, RegExp>> = {
   certificate: /^ {2}certificate /gm,
+  'revoked-certificate': /^error: the revoked certificate /gm,
   device: /^ {2}device /gm,
   password: /^ {2}password$/gm,
   invitation: /^ {2}invitation/gm,

@@ -76,6 +76,7 @@ test('a new user keeps every field', (t) => {
     roles: ['root'],
     until: { root: '2099-01-01' },
     password: true,
+    needsPassword: true,
     longLived: true,
     keyType: 'ed25519',
     key: 'portal',

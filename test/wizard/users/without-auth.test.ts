@@ -28,12 +28,17 @@ judge('etcd', 'etcdctl', 'openssl').test(
     t.regex(await done('user', 'add', 'ann', '--role', 'reader'), /auth is disabled, so ann has all permissions/);
     const kit = join(folder, 'ann');
     cpSync(join(dir, 'users/ann'), kit, { recursive: true });
-    t.regex(await done('user', 'remove', 'ann', '--yes'), /the access of ann has not ended: .* n\d, n\d, n\d\n/);
+    const removal = await runHere(['user', 'remove', 'ann', '--yes', '--json', '--dir', dir]);
+    t.is(removal.code, 1);
+    t.regex(removal.stderr, /error: the revoked certificate of ann still works at n0, n1, n2\n/);
+    t.deepEqual(JSON.parse(removal.stdout).admittedBy, ['n0', 'n1', 'n2']);
     const tls = `--cacert ${kit}/ca.crt --cert ${kit}/ann.crt --key ${kit}/ann.key`;
     t.is((await shell(`etcdctl --endpoints ${endpoints.join()} ${tls} put /registry/secrets/x y`)).stdout, 'OK\n');
 
     await appendFile(join(dir, 'quorate.yaml'), `portal: { host: localhost, port: ${await freePort()} }\n`);
     t.regex(await done('invite', 'bob', '--role', 'reader'), /auth is disabled, so bob has all permissions/);
-    t.regex(await done('user', 'remove', 'bob', '--yes'), /the access of bob has not ended/);
+    const revocation = await runHere(['user', 'revoke', 'bob', 'reader', '--dir', dir]);
+    t.is(revocation.code, 1);
+    t.regex(revocation.stderr, /error: auth is disabled, so every client still has all permissions/);
   },
 );

@@ -11,6 +11,7 @@ import {
 } from '#pki';
 import type { EngineName } from '../../plan/plan.js';
 import { generatePassword } from '../../workspace/passwords.js';
+import { readAdoptedServerCas } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
 import { readCrlSigners, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
@@ -74,6 +75,8 @@ export interface TrustArtifact extends At {
   readonly kind: 'trust';
   /** For members of the included store, which verify revocation lists. */
   readonly withListSigners?: boolean;
+  /** For clients, which verify the members with it. */
+  readonly withServerCas?: boolean;
 }
 
 /** A copy of the CA certificates that are trusted. */
@@ -83,14 +86,16 @@ export const trustBundleKind: ArtifactKind<TrustArtifact, string> = {
   title: () => 'CA certificate',
   modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path }) => readTextIfPresent(join(dir, path)),
-  compare: ({ withListSigners }, existing, { trust: roots, listSigners }) => {
-    const wanted = roots !== undefined && withListSigners === true ? roots + listSigners : roots;
+  compare: ({ withListSigners, withServerCas }, existing, { trust: roots, listSigners, serverCas }) => {
+    const wanted = roots && roots + (withListSigners ? listSigners : '') + (withServerCas ? serverCas : '');
     if (existing === wanted) return undefined;
     return { action: 'replace', because: 'content differs from the plan', diff: diffOf(existing, wanted) };
   },
-  make: async (run, { path, withListSigners }) => {
+  make: async (run, { path, withListSigners, withServerCas }) => {
+    const roots = await run.trust();
     const signers = withListSigners === true ? await readCrlSigners(run.dir) : '';
-    await replaceFile(join(run.dir, path), (await run.trust()) + signers, publicMode);
+    const serverCas = withServerCas === true ? await readAdoptedServerCas(run.dir, roots) : '';
+    await replaceFile(join(run.dir, path), roots + signers + serverCas, publicMode);
   },
 };
 

@@ -116,10 +116,11 @@ export async function observePortalFiles(plan: Plan, { dir }: InventoryContext):
 }
 
 /** The certificate that commands connect with while DIR has no CA. */
-export async function observeAdoptedClient(dir: string): Promise<Observation> {
+export async function observeAdoptedClient(dir: string): Promise<readonly Observation[]> {
   const { certificate, key } = await adminFiles(dir);
+  if (certificate === undefined) return [];
   const next = `replace ${certificate} and ${key} in ${dir} by renewed ones`;
-  return { ...(await readFile(dir, certificate)), kind: 'supplied', name: 'admin', renewedBy: 'other-tool', next };
+  return [{ ...(await readFile(dir, certificate)), kind: 'supplied', name: 'admin', renewedBy: 'other-tool', next }];
 }
 
 /** @param managed if the caller has read them with their keys; otherwise only the certificates are read */

@@ -61,7 +61,7 @@ export async function collectInventory(
   const files = [
     ...cas,
     ...toEntries(await observePortalFiles(plan, context)),
-    ...(lacksCa ? toEntries([await observeAdoptedClient(dir)]) : await readFileEntries(plan, context, managed)),
+    ...(lacksCa ? toEntries(await observeAdoptedClient(dir)) : await readFileEntries(plan, context, managed)),
   ];
   // Not concurrently: reading a large ledger would use up the timeouts of the handshakes.
   const live = only === 'dir' ? [] : await observeLive(plan, context, files, mayAsk);

@@ -1,17 +1,6 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
-import {
-  authorityPublicKey,
-  emptyCrlNote,
-  ensureFolder,
-  isTokenUri,
-  parseCertificate,
-  privateMode,
-  publicMode,
-  readClientFiles,
-  validateAuthorityChain,
-  writeNewFile,
-} from '#pki';
+import { emptyCrlNote, ensureFolder, publicMode, readClientFiles, writeNewFile } from '#pki';
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { importCa } from '../../certificates/ca.js';
@@ -22,27 +11,36 @@ import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted-plan.js';
-import { discoverClientCertificates } from '../../operations/adopt/clients.js';
-import { enableAuthHint, expiredCertificatesHint } from '../../operations/adopt/hints.js';
+import { describeLimits } from '../../operations/adopt/behaviour.js';
+import { recordClientsNear } from '../../operations/adopt/clients.js';
+import { enableAuthHint } from '../../operations/adopt/hints.js';
 import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/look.js';
 import { detectExternalManager } from '../../operations/adopt/owner.js';
 import { refreshAdoptedMembers, requireOneCluster } from '../../operations/adopt/refresh.js';
 import { withTemporaryClient } from '../../operations/adopt/temporary-client.js';
 import { applyPlanFiles } from '../../operations/apply/files.js';
 import { parsePlanText } from '../../plan/parse.js';
-import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../text/shown.js';
-import { adoptedFiles } from '../../workspace/admin-files.js';
 import { requireSameCa } from '../../workspace/adopted-ca.js';
-import { adoptedHeader, recordAdoptedMembers, recordClients } from '../../workspace/adoption.js';
+import { adoptedHeader, recordAdoptedMembers, recordAdoptedUsers } from '../../workspace/adoption.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
-import { kitFiles, planFile, runFolder } from '../../workspace/layout.js';
+import { planFile, runFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { reopenWorkspace } from '../../workspace/workspace.js';
 import { printPlanFinding } from '../report.js';
-import { confirmWarnings, type OpenedCa, readSuppliedCa } from './cert/supplied-ca.js';
+import {
+  keepCredentials,
+  keepLogin,
+  readCa,
+  replaceLogin,
+  requireAcceptedCa,
+  tryCertificate,
+} from './adopt-credentials.js';
+import { connectionHint, sayNext, sayWritten } from './adopt-messages.js';
+import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.js';
 import type { Context } from './command.js';
 import { printDoctorFindings, withAllEndpoints } from './doctor.js';
 import { type Options, resolveOptionalPath } from './options.js';
@@ -53,8 +51,9 @@ import { parseEndpointsOption, type StoreHandle, withClient } from './store-conn
 export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<ExitCode> {
   const existing = await findPlan(context);
   return adopt(context, given, existing).catch((cause: unknown) => {
-    if (!(cause instanceof ClusterError) || !cause.message.includes('certificate has expired')) throw cause;
-    throw new ClusterError(cause.code, cause.message, { cause, hint: expiredCertificatesHint(existing) });
+    const hint = cause instanceof ClusterError ? connectionHint(cause, given, existing) : undefined;
+    if (hint === undefined || !(cause instanceof ClusterError)) throw cause;
+    throw new ClusterError(cause.code, cause.message, { cause, hint });
   });
 }
 
@@ -64,6 +63,8 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
     throw usageError(`${dir} already has a plan`, [
       { command: ['cert', 'ca-import', given.cacert ?? 'CA-CERTIFICATE', given.caKey] },
     ]);
+  if (existing !== undefined && given.user !== undefined && given.endpoints === undefined)
+    return replaceLogin(context, given, existing);
   if (existing !== undefined && !runtimeFor(existing).layout.hasMemberFiles) return refresh(context, given, existing);
   if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
   if (existing !== undefined) {
@@ -80,15 +81,6 @@ async function adopt(context: Context, given: Options<'adopt'>, existing: Plan |
   );
 }
 
-/** Checks the CA, and asks for its passphrase, before anything is written. */
-async function readCa(context: Context, { cacert, caKey }: Options<'adopt'>): Promise<OpenedCa | undefined> {
-  if (caKey === undefined) return undefined;
-  if (cacert === undefined) throw usageError('--ca-key needs --cacert', "add --cacert with the CA's certificate");
-  const ca = await readSuppliedCa(context, cacert, { key: caKey });
-  validateAuthorityChain({ ...ca, key: authorityPublicKey(ca.key), now: context.now() });
-  return { ...ca, passphrase: isTokenUri(caKey) ? undefined : (ca.passphrase ?? (await context.passphrases.forNew())) };
-}
-
 async function adoptStore(
   context: Context,
   given: Options<'adopt'>,
@@ -100,6 +92,8 @@ async function adoptStore(
   if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
   const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
   const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external });
+  const login = await tryCertificate(context, store);
+  if (ca !== undefined && given.cert !== undefined) await requireAcceptedCa(context, store, ca);
   const path = await writePlan(context, plan, store);
   await ensureFolder(join(dir, runFolder));
   const names = plan.members.map((member) => member.name);
@@ -108,9 +102,11 @@ async function adoptStore(
   await recordDeclaredAccess(dir, plan.access);
   await protectFromGit(dir, plan);
   const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
-  const clients = await discoverClientCertificates(files, store.tls.ca ?? '');
-  await recordClients(dir, clients);
-  const hasKit = ca === undefined && (await keepCredentials(dir, store));
+  const clients = await recordClientsNear(dir, files, store.tls.ca ?? '');
+  await recordAdoptedUsers(dir, [...running.access.users.keys()]);
+  await keepCredentials(dir, ca === undefined ? store.tls : { ca: store.tls.ca });
+  // With the CA's key, root gets a certificate, which signs in unless all are ignored.
+  if (login === 'ignored' || (login === 'user' && ca === undefined)) await keepLogin(context, given);
   const unsafe = dedupeAndSortFindings([
     ...(await examineUnmanagedCluster(store, context)),
     ...(await openPeerPortFindings(running.members, signal)),
@@ -126,7 +122,8 @@ async function adoptStore(
     terminal.say(
       `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
     );
-  if (await needsCaImport(plan, dir)) sayNext(context, given, hasKit);
+  for (const limit of await describeLimits({ ...context, plan }, login)) terminal.say(`note: ${limit}`);
+  if (await needsCaImport(plan, dir)) sayNext(context, given, store);
   else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
   for (const line of runtime.texts.adoption(dir)) terminal.say(line);
   return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
@@ -177,37 +174,4 @@ async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: Sto
   await ensureFolder(dir);
   await writeNewFile(path, text, publicMode);
   return path;
-}
-
-/** Saves the client certificate used for adoption, so that DIR is usable before it has the CA key. */
-async function keepCredentials(dir: string, { tls: { ca, cert, key } }: StoreHandle): Promise<boolean> {
-  if (ca === undefined) return false;
-  // The key of another client must not become root's.
-  const files =
-    cert !== undefined && parseCertificate(cert, '--cert').commonName === rootUserAndRole
-      ? kitFiles(rootUserAndRole)
-      : adoptedFiles;
-  await ensureFolder(join(dir, files.ca, '..'));
-  await writeNewFile(join(dir, files.ca), ca, publicMode);
-  if (cert === undefined || key === undefined) return false;
-  await writeNewFile(join(dir, files.key), key, privateMode);
-  await writeNewFile(join(dir, files.certificate), cert, publicMode);
-  return true;
-}
-
-function sayWritten({ terminal }: Context, { members, access }: Plan, leftOut: readonly string[]): void {
-  const parts = [
-    pluralize(members.length, 'member'),
-    pluralize(access.roles.length, 'role'),
-    pluralize(access.users.length, 'user'),
-  ];
-  terminal.done(`wrote a plan with ${parts.join(', ')}; nothing was changed on the cluster`);
-  if (leftOut.length > 0)
-    terminal.say(`kept in the cluster, but omitted from the plan, which can't express them: ${leftOut.join(', ')}`);
-}
-
-function sayNext({ terminal }: Context, { cacert }: Options<'adopt'>, hasKit: boolean): void {
-  const ca = typeof cacert === 'string' ? cacert : 'CA-CERTIFICATE';
-  terminal.say(`next, with the key of its CA: ${command('cert ca-import', ca, 'CA-KEY')} && ${command('apply')}`);
-  if (hasKit) terminal.say(`commands that issue no certificates work without the CA key: ${command('status')}`);
 }

@@ -122,7 +122,8 @@ export function withEndpointUrls(given: ConnectionOptions): ConnectionOptions {
   };
 }
 
-async function signIn(
+/** @returns the user of `--user`; undefined without that option */
+export async function signIn(
   client: EtcdClient,
   { environment, signal }: Pick<Context, 'environment' | 'signal'>,
   { user }: ConnectionOptions,

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { parseCertificate } from '#pki';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { usageError } from '../../errors/usage.js';
-import type { KnownClient } from '../../workspace/adoption.js';
+import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 
 const maxFileBytes = 1 << 20;
 const maxFilesPerFolder = 10_000;
@@ -59,10 +59,7 @@ export const distinctClients = (clients: readonly KnownClient[]): readonly Known
  * Searches the folders of the files that a cluster was adopted with, and their parents: kubeadm keeps the API server's
  * certificate above pki/etcd. @param ca in PEM
  */
-export async function discoverClientCertificates(
-  files: readonly string[],
-  ca: string,
-): Promise<readonly KnownClient[]> {
+async function discoverClientCertificates(files: readonly string[], ca: string): Promise<readonly KnownClient[]> {
   const issuers = certificatesIn(ca);
   const paths = files.map((file) => resolve(file));
   const folders = new Set(paths.flatMap((path) => [dirname(path), dirname(dirname(path))]));
@@ -91,3 +88,14 @@ export async function readClientCertificates(paths: readonly string[], ca: strin
 /** The roles that a client has once the plan is applied; none if it is locked out. */
 export const clientRoles = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
   declared.users.get(name) ?? live.users.get(name) ?? [];
+
+/** Adds the clients that are beside these files to those that DIR knows. @param ca in PEM */
+export async function recordClientsNear(
+  dir: string,
+  files: readonly string[],
+  ca: string,
+): Promise<readonly KnownClient[]> {
+  const clients = distinctClients([...(await recordedClients(dir)), ...(await discoverClientCertificates(files, ca))]);
+  await recordClients(dir, clients);
+  return clients;
+}

@@ -71,7 +71,7 @@ export async function findExistingClients(
 ): Promise<readonly ExistingClient[]> {
   const { plan, dir, now } = workspace;
   const named = await readClientCertificates(paths, await readText(join(dir, (await adminFiles(dir)).ca)));
-  const clients = distinctClients([...named, ...(await recordedClients(dir))]);
+  const clients = distinctClients([...(await recordedClients(dir)), ...named]);
   if (named.length > 0) await recordClients(dir, clients);
   await recordFoundCertificates(plan, dir, now());
   const served = await readServedNames(workspace);

@@ -8,25 +8,32 @@ import { ClientAuthority, generateKey, keyToPem, pemOf, privateMode } from '#pki
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { usageError } from '../../errors/usage.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import type { Credentials } from '../../store/handshake.js';
 
 const validity = { days: 1, minutes: 15 };
 
-/** Calls `work` with the files of a short-lived certificate for root, and then deletes them. */
-export async function withTemporaryClient<Result>(
-  ca: SuppliedCa,
-  now: Date,
-  work: (files: Readonly<Record<'cert' | 'key', string>>) => Promise<Result>,
-): Promise<Result> {
+/** A short-lived certificate for root, with its key, in PEM. It is in no ledger. @throws WizardError `usage` · PkiError */
+export async function issueTemporaryClient(ca: SuppliedCa, now: Date): Promise<Credentials> {
   if (!(ca.key instanceof KeyObject))
     throw usageError('with a CA key on a token, a client certificate is needed too', 'add --cert and --key');
   const key = await generateKey('ecdsa-p256');
   const authority = new ClientAuthority(pemOf(ca.certificates), keyToPem(ca.key));
   const { chainPem } = await authority.issue({ ...validity, commonName: rootUserAndRole, key, now });
+  return { cert: chainPem, key: keyToPem(key) };
+}
+
+/** Calls `work` with the files of such a certificate, and then deletes them. */
+export async function withTemporaryClient<Result>(
+  ca: SuppliedCa,
+  now: Date,
+  work: (files: Readonly<Record<'cert' | 'key', string>>) => Promise<Result>,
+): Promise<Result> {
+  const { cert, key } = await issueTemporaryClient(ca, now);
   const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
   const files = { cert: join(folder, 'root.crt'), key: join(folder, 'root.key') };
   try {
-    await writeFile(files.cert, chainPem, { mode: privateMode });
-    await writeFile(files.key, keyToPem(key), { mode: privateMode });
+    await writeFile(files.cert, cert, { mode: privateMode });
+    await writeFile(files.key, key, { mode: privateMode });
     return await work(files);
   } finally {
     await rm(folder, { recursive: true, force: true });

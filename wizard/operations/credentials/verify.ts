@@ -13,6 +13,7 @@ export async function verifyEndedCredentials(
   { names, serials, passwords }: Pick<EndedCredentials, 'names' | 'serials' | 'passwords'>,
 ): Promise<readonly Verification[]> {
   const { dir, signal, now } = session;
+  if (names.length + serials.length === 0) return [];
   const certificates = await withLock(dir, { signal }, () =>
     confirmRevocations(
       { plan, dir, signal, now },

@@ -28,7 +28,7 @@ function hasOwnFinding({ kind, action, outcome, warning }: Change, health: Healt
       return action !== 'remove' || ifReadable(health.missingUsers)?.length !== 0;
     case 'member':
       if (warning !== undefined) return false;
-      if (ifReadable(health.files)?.startedBeforeMove) return true;
+      if (ifReadable(health.files)?.startedBeforeMove || (health.awaitsTakeover && !health.isDeployed)) return true;
       return report === undefined || !areOperational(report.members) || health.pendingOnHosts.length > 0;
     default:
       return false;

@@ -51,6 +51,8 @@ export interface Health {
   readonly services: ServiceStatus;
   /** Whether `quorate deploy` has started members. */
   readonly isDeployed: boolean;
+  /** Whether adopted members still run with their own units and files. */
+  readonly awaitsTakeover?: boolean;
   readonly pendingOnHosts: readonly PendingChange[];
   /** The hosts of API servers that lack the files in DIR/kubeadm. */
   readonly outdatedControlPlane: readonly string[];

@@ -45,11 +45,11 @@ export function availabilityProblems(members: readonly MemberReport[], repair: H
 export const areStopped = (members: readonly MemberReport[]): boolean =>
   members.every(({ ended }) => ended !== undefined);
 
-function runningProblems({ plan, cluster, isDeployed }: Health): DoctorFinding[] {
+function runningProblems({ plan, cluster, isDeployed, awaitsTakeover }: Health): DoctorFinding[] {
   const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
   const awaitsDeployment = !isDeployed && ['systemd', 'static-pod'].includes(plan.cluster.run);
   const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
-  if (awaitsDeployment && members.every(({ state }) => state === 'unreachable'))
+  if (awaitsDeployment && !awaitsTakeover && members.every(({ state }) => state === 'unreachable'))
     return [doctorAdvisoryFinding('not-deployed', 'the cluster', 'not installed yet, or not running', deploy)];
   if (members.length > 0 && areStopped(members))
     return [doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', start)];

@@ -67,6 +67,7 @@ export async function observeHealth(given: Workspace, depth: HealthDepth): Promi
     inventory,
     services,
     isDeployed: await runtime.driver.isDeployed(dir),
+    awaitsTakeover: runtime.driver.control === 'ssh' && (await runtime.driver.foreignMembers(dir)).length > 0,
     pendingOnHosts: await runtime.driver.pendingChanges(dir),
     outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),
     missingUsers: await usersMissingFromPlan(plan, dir, now()).catch(asUnreadable),

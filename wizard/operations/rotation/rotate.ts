@@ -11,6 +11,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { resumeRestart } from '../../rollout/deliver.js';
 import { isStopped } from '../../runtime/runtimes.js';
+import { forgetAdoptedCa } from '../../workspace/adopted-ca.js';
 import {
   droppedPkiFolder,
   interimPkiFolder,
@@ -226,6 +227,7 @@ export async function dropCa(options: Workspace): Promise<void> {
   const { plan, dir, now, signal, say } = options;
   const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   const revoked = await revokeReplacedCas(options);
+  if (!(await hasCaMarker(dir, droppedPkiFolder, 'cancelled'))) await forgetAdoptedCa(dir);
   await updateFiles(options);
   const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
   if (dropped.length > 0 && !(await isStopped(plan, dir))) {

@@ -25,6 +25,7 @@ import { deliverRevocations } from '../deliveries/certificates.js';
 import { certificatesOutsideKit, hasRevokedKit, revokedCertificatesOf } from './certificates.js';
 import { addUserAccess, updateGrants } from './grants.js';
 import { withProposedRole } from './own-role.js';
+import { loginFieldsFor } from './password-login.js';
 import { printRevokedUsers } from './reconcile-report.js';
 import { revokeFormerHolders } from './revoke.js';
 
@@ -58,29 +59,29 @@ export interface AddedUser {
  */
 export async function addUsers(
   options: PlanEditOptions,
-  users: NonEmpty<User>,
+  wanted: NonEmpty<User>,
   newRole?: Role,
 ): Promise<NonEmpty<AddedUser>> {
   const { dir, signal, session } = options;
-  for (const { name } of users) {
+  for (const { name } of wanted) {
     const finding = userNameRule(name);
     if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
     if (name === rootUserAndRole) throw invalidAnswerError('the user root always exists', 'choose another name');
   }
-  const edit: PlanEdit = (text, plan) => {
-    for (const { name } of users) refuseInvitedUser(plan, name);
-    return addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
-  };
   return withLock(dir, { signal }, async () => {
     const before = await previewPlanEdit(dir, (text) => text);
+    const names = wanted.map(({ name }) => name);
+    for (const name of names) refuseInvitedUser(before, name);
+    const login = await loginFieldsFor(session, before, names);
+    const users = wanted.map((user) => ({ ...user, ...login }));
+    const edit: PlanEdit = (text, plan) => addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
     const planned = new Set(usersOf(before).map(({ name }) => name));
     await revokeAccessOfReusedNames(options, edit, users, 'portal');
     for (const { name } of users) if (planned.has(name)) await refuseRevokedKit(dir, name);
     const plan = await editPlan(dir, edit, invalidUserError);
-    await applyPlanFiles(session, plan, { users: users.map(({ name }) => name) });
-    const [first, ...others] = users;
-    const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(plan, first, options)];
-    for (const user of others) added.push(await addUserToStore(plan, user, options));
+    await applyPlanFiles(session, plan, { users: names });
+    const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(plan, { ...wanted[0], ...login }, options)];
+    for (const user of users.slice(1)) added.push(await addUserToStore(plan, user, options));
     if (added.some(({ store }) => store.reached)) await recordUserGrants(options, plan, users);
     return added;
   });

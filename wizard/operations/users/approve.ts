@@ -37,6 +37,7 @@ import {
   recordUserGrants,
   revokeAccessOfReusedNames,
 } from './add.js';
+import { loginFieldsFor } from './password-login.js';
 
 interface ApproveOptions extends PlanEditOptions {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
@@ -64,12 +65,15 @@ export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
  */
 export async function approveCsr(options: ApproveOptions): Promise<Approved> {
   const { dir, csr, now, roles, until } = options;
+  const before = await previewPlanEdit(dir, (text) => text);
+  const login = await loginFieldsFor(options.session, before, [nameOf(csr, before)]);
   const userOf = (plan: Plan): User => ({
     name: nameOf(csr, plan),
     roles,
     ...(until !== undefined && { until: Object.fromEntries(roles.map((role) => [role, until])) }),
     password: false,
     key: 'elsewhere',
+    ...login,
   });
   const edit: PlanEdit = (text, plan) => addUserToPlanText(text, plan, userOf(plan));
   return withLock(dir, { signal: options.signal }, async () => {

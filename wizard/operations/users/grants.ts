@@ -98,7 +98,7 @@ export async function addUserAccess(client: EtcdClient, job: GrantsJob, name: st
   ];
 }
 
-/** A removed user's password remains after a restore, or if the store was never pruned. It must not work for the name's new user. */
+/** A removed user's password remains after a restore, or if the store was never pruned. It must not work for the name's new user, and a planned one has to. */
 export async function resetInheritedPasswords(
   { auth }: EtcdClient,
   { plan, dir, signal }: GrantsJob,
@@ -107,8 +107,8 @@ export async function resetInheritedPasswords(
 ): Promise<void> {
   const hadPassword = new Set(removed.flatMap(({ name, password }) => (password ? name : [])));
   for (const { name, isKnown } of users) {
-    if (!hadPassword.has(name) || !isKnown || !target.users.has(name)) continue;
     const planned = plan.access.users.find((user) => user.name === name);
+    if (!isKnown || !target.users.has(name) || !(hadPassword.has(name) || planned?.password)) continue;
     // The store does not reveal whether a user has a password, so an unwanted one is overwritten unconditionally.
     const differences = planned?.password
       ? await findPasswordDifferences(auth, [planned], dir, signal)

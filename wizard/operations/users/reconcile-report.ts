@@ -1,10 +1,14 @@
 import { currentUsername } from '#pki';
 import { command } from '../../errors/hints.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
+import { expectRejection } from '../../probes/revocations.js';
 import { pluralize, quoteIfNeeded } from '../../text/shown.js';
+import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
+import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
 import { describeCrlDistribution, uploadCertificates } from '../deliveries/certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';
+import { revokedCertificatesOf } from './certificates.js';
 import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
@@ -109,6 +113,10 @@ export async function revokePrunedUsers(
   const names = pruned.filter((name) => !planned.has(name));
   if (names.length === 0) return;
   const revoked = await revokeUsers(userJob(session, plan), names, true);
+  await withLock(session.dir, { signal: session.signal }, async () => {
+    await recordRemovalOfAdoptedUsers(session.dir, names);
+    await expectRejection(session, plan, await revokedCertificatesOf(plan, session.dir, names, session.now()));
+  });
   if (revoked.result.length > 0 || !revoked.complete)
     await printRevokedUsers(session, plan, revoked, 'not in the plan');
   if (revoked.delivered.length > 0) await uploadCertificates(session, plan);

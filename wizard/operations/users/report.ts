@@ -1,6 +1,4 @@
-import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { pathExists } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { reportAccess, type UserReport } from '../../access/desired/report.js';
 import { openDirSite, readAuthorities } from '../../access/dir-site.js';
@@ -13,7 +11,7 @@ import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import type { Plan } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
 import { acceptsConnections } from '../../store/health.js';
-import { adminFiles } from '../../workspace/admin-files.js';
+import { hasAdminFiles } from '../../workspace/admin-files.js';
 import type { Session } from '../../workspace/session.js';
 
 const connectTimeoutMs = 1_000;
@@ -41,8 +39,7 @@ export async function tryAsRoot<Result>(
 ): Promise<Result | { readonly unknown: string }> {
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
-  if (!(await pathExists(join(dir, (await adminFiles(dir)).certificate))))
-    return { unknown: 'root has no certificate yet' };
+  if (!(await hasAdminFiles(dir))) return { unknown: 'root has no certificate yet' };
   try {
     return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => read(client, late)));
   } catch (error) {

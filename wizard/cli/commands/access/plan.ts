@@ -13,8 +13,10 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { warnOfOpenConnections } from '../../../operations/credentials/connections.js';
+import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/users/reconcile-report.js';
 import type { Plan } from '../../../plan/plan.js';
+import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
 import { printPlanFinding } from '../../report.js';
 import type { Context } from '../command.js';
@@ -39,10 +41,10 @@ export async function accessPlanCommand(context: Context, given: Options<'access
   });
 }
 
-export async function accessApplyCommand(context: Context, given: Options<'access apply'>): Promise<void> {
+export async function accessApplyCommand(context: Context, given: Options<'access apply'>): Promise<ExitCode> {
   const { terminal, signal } = context;
   const { declared, own } = await readDeclaration(context, given);
-  await withStore(context, given, async (store) => {
+  return withStore(context, given, async (store) => {
     const { say, progress } = terminal;
     const options = {
       ...(await comparisonOf(context, given, { declared, own }, store)),
@@ -60,10 +62,15 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     if (own !== undefined) await revokePrunedUsers(context, own, pruned, ofFile);
     const steps = await applyDeclaredAccess(options, compared);
     if (own !== undefined) await reconcileUsersAndReport(context, own);
-    if (given.json === true) terminal.json({ changes, steps });
+    const verifications =
+      own === undefined
+        ? []
+        : await verifyEndedCredentials(context, own, { names: pruned, serials: [], passwords: [] });
+    if (given.json === true) terminal.json({ changes, steps, verifications: verificationsJson(verifications) });
     terminal.done(`${formatChangeCounts(changes, true)}; verified`);
     if (own !== undefined) await warnOfOpenConnections(context, own);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
+    return reportVerifications(terminal, verifications);
   });
 }
 

@@ -1,12 +1,23 @@
 // The commands for CAs that were created elsewhere, or whose root is kept there.
 
 import { join } from 'node:path';
-import { authorityFiles, emptyCrlNote, isTokenUri, pathExists } from '#pki';
+import {
+  authorityFiles,
+  authorityPublicKey,
+  emptyCrlNote,
+  isTokenUri,
+  pathExists,
+  pemOf,
+  validateAuthorityChain,
+} from '#pki';
+import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
 import { importCaHistory } from '../../../certificates/earlier.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { requireClientCa } from '../../../operations/adopt/client-ca.js';
+import { recordClientsNear } from '../../../operations/adopt/clients.js';
 import { hasCluster } from '../../../plan/plan.js';
 import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
 import { isAdopted } from '../../../workspace/adoption.js';
@@ -24,10 +35,15 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const { certificates, key, passphrase: own } = await readSuppliedCa(context, given.certificate, given);
-  await requireAdoptedCa(dir, certificates);
-  const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
   const checks = await checksOf(context, given);
+  const { plan } = checks;
+  if (plan !== undefined && (await isAdopted(dir)) && (await needsCaImport(plan, dir))) {
+    validateAuthorityChain({ certificates, key: authorityPublicKey(key), now: context.now() });
+    await requireClientCa({ ...context, plan }, { certificates, key }, context.now());
+  } else await requireAdoptedCa(dir, certificates);
+  const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
   const notes = await importCa(context, { certificates, key, passphrase }, checks);
+  if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], pemOf(certificates));
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
   // A takeover imports the list that the members use.
   const keepsCrl =

@@ -9,6 +9,7 @@ import { packedKitFolderName } from '../../../operations/users/kit-name.js';
 import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../text/shown.js';
 import { kitFolder } from '../../../workspace/layout.js';
+import { readPassword } from '../../../workspace/passwords.js';
 import { readSecret } from '../../secret-input.js';
 import type { Context } from '../command.js';
 import { type Options, resolveOptionalPath } from '../options.js';
@@ -27,6 +28,8 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   await installKitKey(found, resolveOptionalPath(given.key));
   const { name, folder, endpoints, ca, certificate, key } = found;
   const { client } = await openStore(context, { endpoints, cacert: ca, cert: certificate, key });
+  const password = await readPassword(join(folder, `${name}.password`));
+  if (password !== undefined) client.useLogin({ user: name, password, outranksCertificate: false });
   const trials = await testKit(client, name, signal).finally(() => client.close());
   if (given.json === true) terminal.json({ name, folder, trials });
   else

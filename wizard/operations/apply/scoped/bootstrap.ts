@@ -73,7 +73,7 @@ export function bootstrapAuth(before: Workspace, options: AuthOptions): Promise<
     const { plan } = workspace;
 
     const done = await bootstrapUsersAndRoles(client, plan, dir, signal, { announce: report.say });
-    if (mayLockOut) report.say(`to undo it: ${await disableAuthCommand(workspace)}`);
+    if (mayLockOut) report.say(`to undo it: ${disableAuthCommand(workspace)}`);
     await reconcileUsersAndReport(workspace, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     report.done('users, roles and auth are up to date');

@@ -1,0 +1,122 @@
+// The CA, certificate and password that `quorate adopt` is given: tries them, and keeps them in DIR.
+
+import { KeyObject } from 'node:crypto';
+import { join } from 'node:path';
+import { type ClientTls, EtcdClient } from '#cluster';
+import {
+  authorityPublicKey,
+  ensureFolder,
+  issuersOf,
+  isTokenUri,
+  keyMatchesCertificate,
+  PkiError,
+  parseCertificate,
+  privateMode,
+  publicMode,
+  validateAuthorityChain,
+  writeNewFile,
+} from '#pki';
+import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { usageError } from '../../errors/usage.js';
+import { type CertificateLogin, tryCertificateLogin } from '../../operations/adopt/behaviour.js';
+import { issueTemporaryClient } from '../../operations/adopt/temporary-client.js';
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { tryRead } from '../../probes/members.js';
+import { connectToMembers, readAdminTls } from '../../store/client.js';
+import { quoteValue } from '../../text/shown.js';
+import { adoptedFiles } from '../../workspace/admin-files.js';
+import { adoptedLogin } from '../../workspace/admin-login.js';
+import { kitFiles, stateFile } from '../../workspace/layout.js';
+import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
+import { type OpenedCa, readSuppliedCa } from './cert/supplied-ca.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
+import { type StoreHandle, signIn } from './store-connection.js';
+
+/** Checks the CA, and asks for its passphrase, before anything is written. */
+export async function readCa(context: Context, { cacert, caKey }: Options<'adopt'>): Promise<OpenedCa | undefined> {
+  if (caKey === undefined) return undefined;
+  if (cacert === undefined) throw usageError('--ca-key needs --cacert', "add --cacert with the CA's certificate");
+  const ca = await readSuppliedCa(context, cacert, { key: caKey });
+  const key = authorityPublicKey(ca.key);
+  // The file may have the CAs of servers and of clients.
+  const own = ca.certificates.find((each) => keyMatchesCertificate(key, each)) ?? ca.certificates[0];
+  const certificates = [own, ...ca.certificates.filter((each) => each !== own)] as const;
+  if (issuersOf(own, certificates) === undefined) {
+    const hint = `append the certificates of ${quoteValue(own.issuer)} and the CAs above it to a copy of the file, and use that; or omit --ca-key`;
+    throw new PkiError(
+      'authority-refused',
+      `${cacert} lacks the root above ${own.commonName}, which Quorate needs to issue certificates`,
+      { hint },
+    );
+  }
+  const { issuers } = validateAuthorityChain({ certificates, key, now: context.now() });
+  return {
+    ...ca,
+    certificates: [own, ...issuers],
+    passphrase: isTokenUri(caKey) ? undefined : (ca.passphrase ?? (await context.passphrases.forNew())),
+  };
+}
+
+/** Runs `work` on another connection to the cluster, without a password. */
+function withCertificate<Result>(
+  { client }: StoreHandle,
+  tls: ClientTls,
+  work: (client: EtcdClient) => Promise<Result>,
+) {
+  const other = EtcdClient.connect({ endpoints: client.endpoints, tls });
+  return work(other).finally(() => other.close());
+}
+
+export const tryCertificate = ({ signal }: Context, store: StoreHandle): Promise<CertificateLogin> =>
+  withCertificate(store, store.tls, (client) => tryCertificateLogin(client, signal));
+
+/** Connects with a certificate of the CA, because `--cert` may be of another one. @throws ClusterError */
+export async function requireAcceptedCa({ signal, now }: Context, store: StoreHandle, ca: OpenedCa): Promise<void> {
+  if (!(ca.key instanceof KeyObject)) return;
+  const tls = { ...store.tls, ...(await issueTemporaryClient(ca, now())) };
+  await withCertificate(store, tls, (client) => tryRead(client, { signal }));
+}
+
+/** Saves what the cluster was adopted with, so that DIR is usable before it has the CA key. */
+export async function keepCredentials(
+  dir: string,
+  { ca, cert, key }: Partial<Record<'ca' | 'cert' | 'key', string | undefined>>,
+) {
+  if (ca === undefined) return;
+  const write = async (path: string, content: string, mode: number): Promise<void> => {
+    await ensureFolder(join(dir, path, '..'));
+    await writeNewFile(join(dir, path), content, mode);
+  };
+  await write(adoptedFiles.ca, ca, publicMode);
+  if (cert === undefined || key === undefined) return;
+  // The key of another client must not become root's.
+  const isRoot = parseCertificate(cert, '--cert').commonName === rootUserAndRole;
+  const files = isRoot ? kitFiles(rootUserAndRole) : adoptedFiles;
+  if (isRoot) await write(files.ca, ca, publicMode);
+  await write(files.key, key, privateMode);
+  await write(files.certificate, cert, publicMode);
+}
+
+export async function keepLogin({ dir, environment, terminal }: Context, { user }: Options<'adopt'>): Promise<void> {
+  const password = readSecretFromEnv(environment, passwordVariable);
+  if (user === undefined || password === undefined) return;
+  await adoptedLogin.write(dir, { user, password });
+  terminal.say(
+    `later commands sign in as ${user}, with the password that is now in ${terminal.path(join(dir, stateFile))}`,
+  );
+}
+
+/** After the password was changed, or auth was enabled by hand. */
+export async function replaceLogin(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
+  const { dir, signal } = context;
+  const client = await connectToMembers(plan.members, await readAdminTls(dir));
+  try {
+    await signIn(client, context, given);
+    await client.auth.userList({ signal });
+  } finally {
+    client.close();
+  }
+  await keepLogin(context, given);
+  return exitCodes.done;
+}

@@ -1,0 +1,45 @@
+// What `quorate adopt` advises.
+
+import type { ClusterError } from '#cluster';
+import { isSignedBy, issuersOf, parseCertificates } from '#pki';
+import { command } from '../../errors/hints.js';
+import { clientCaHint } from '../../operations/adopt/client-ca.js';
+import { expiredCertificatesHint } from '../../operations/adopt/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { pluralize, quoteValue } from '../../text/shown.js';
+import { passwordVariable } from '../given-secrets.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
+import type { StoreHandle } from './store-connection.js';
+
+export function connectionHint({ code, message }: ClusterError, given: Options<'adopt'>, existing: Plan | undefined) {
+  if (message.includes('certificate has expired')) return expiredCertificatesHint(existing);
+  if (code === 'user-empty')
+    return `this etcd signs users in by password: export ${passwordVariable} with root's, and add --user root`;
+  if (/refused the client certificate|closed the connection/.test(message) && given.caKey !== undefined)
+    return `if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
+  return undefined;
+}
+
+export function sayWritten({ terminal }: Context, { members, access }: Plan, leftOut: readonly string[]): void {
+  const parts = [
+    pluralize(members.length, 'member'),
+    pluralize(access.roles.length, 'role'),
+    pluralize(access.users.length, 'user'),
+  ];
+  terminal.done(`wrote a plan with ${parts.join(', ')}; nothing was changed on the cluster`);
+  if (leftOut.length > 0)
+    terminal.say(`kept in the cluster, but omitted from the plan, which can't express them: ${leftOut.join(', ')}`);
+}
+
+export function sayNext({ terminal }: Context, { cacert }: Options<'adopt'>, { tls }: StoreHandle): void {
+  const authorities = tls.ca === undefined ? [] : parseCertificates(Buffer.from(tls.ca), '--cacert');
+  const chain = tls.cert === undefined ? [] : parseCertificates(Buffer.from(tls.cert), '--cert');
+  const hasClientCa = chain.length === 0 || chain.some((each) => authorities.some((ca) => isSignedBy(each, ca)));
+  const file = hasClientCa && cacert !== undefined ? cacert : 'CA-CERTIFICATE';
+  const lacksRoot = hasClientCa && authorities.every((ca) => issuersOf(ca, authorities) === undefined);
+  const words = [file, 'CA-KEY', ...(lacksRoot ? ['--root', 'ROOT-CERTIFICATE'] : [])];
+  const whose = hasClientCa ? 'its CA' : `its clients' CA, ${quoteValue(chain.at(-1)?.issuer)}`;
+  terminal.say(`next, with the key of ${whose}: ${command('cert ca-import', ...words)} && ${command('apply')}`);
+  terminal.say(`commands that issue no certificates work without the CA key: ${command('status')}`);
+}
