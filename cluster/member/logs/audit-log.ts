@@ -8,18 +8,20 @@ interface AuditLogOptions {
   readonly level: AuditLevel;
   readonly rotation: FileRotationOptions;
   readonly logger: Logger;
-  /** Limit for records waiting to be written. More are dropped and counted. */
+  /** Limit for waiting records while the disk fails or hangs. More are dropped and counted. */
   readonly waitingMax?: number;
 }
 
 /** How long records are collected for one write. */
 const gatherMs = 100;
 const retryMs = 1000;
+/** A write that takes longer counts as failing. */
+const stallMs = 1000;
 
 /**
  * The audit log, a file of JSON lines. Requests do not wait for it, so the last records before a crash may be missing.
- * When the disk fails, records wait in memory up to a limit; further ones are dropped, counted, and reported in the
- * member's log.
+ * Each write takes all waiting records, however many. Only when the disk fails or hangs do they have a limit; further
+ * ones are dropped, counted, and reported in the member's log.
  */
 export class AuditLog implements AuditSink {
   readonly level: AuditLevel;
@@ -31,6 +33,7 @@ export class AuditLog implements AuditSink {
   #timer: NodeJS.Timeout | undefined;
   #flushing: Promise<void> = Promise.resolve();
   #isFlushing = false;
+  #isFailing = false;
   #written = 0;
   #dropped = 0;
 
@@ -57,7 +60,7 @@ export class AuditLog implements AuditSink {
   }
 
   write(record: AuditRecord): void {
-    if (this.#waiting.length >= this.#waitingMax) {
+    if (this.#isFailing && this.#waiting.length >= this.#waitingMax) {
       this.#lost(1, `${this.#waitingMax} records are waiting`);
       return;
     }
@@ -87,14 +90,21 @@ export class AuditLog implements AuditSink {
     if (records.length === 0) return;
     this.#waiting = [];
     this.#isFlushing = true;
+    const stall = setTimeout(() => {
+      this.#isFailing = true;
+    }, stallMs);
     try {
       await this.#file.appendLater(Buffer.from(records.map((record) => `${JSON.stringify(record)}\n`).join('')));
       this.#written += records.length;
       this.#isFlushing = false;
+      this.#isFailing = false;
       if (this.#waiting.length > 0) this.#flushIn(gatherMs);
     } catch (error) {
       this.#isFlushing = false;
+      this.#isFailing = true;
       this.#keep(records, (error as Error).message);
+    } finally {
+      clearTimeout(stall);
     }
   }
 

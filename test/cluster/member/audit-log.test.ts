@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
@@ -9,6 +9,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { type LogFields, silentLogger } from '../../../cluster/logger.js';
 import { AuditLog } from '../../../cluster/member/logs/audit-log.js';
 import { temporaryFolder } from '../../certificates.js';
+import { until } from '../../interop/until.js';
 import { onLinux } from '../../judges.js';
 
 const rotation = { bytesMax: 0, filesMax: 0, daysMax: 0, localTime: false, compress: false };
@@ -37,15 +38,48 @@ test('records are JSON lines in order, in a file that only the owner can read', 
   t.is((await stat(path)).mode & 0o777, 0o600);
 });
 
+test('no record is dropped while the disk works, however many arrive in a turn', async (t) => {
+  const path = join(await temporaryFolder(t), 'audit.log');
+  const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger });
+  for (let n = 0; n < 25_000; n++) log.write(record);
+  await log.close();
+  t.like(log, { written: 25_000, dropped: 0 });
+});
+
+onLinux.test('the limit applies while a write hangs, and no longer after it', async (t) => {
+  const path = join(await temporaryFolder(t), 'audit.log');
+  execFileSync('mkfifo', [path]);
+  const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger, waitingMax: 10 });
+  let count = 0;
+  const write = (records: number): void => {
+    for (let n = 0; n < records; n++) log.write(record);
+    count += records;
+  };
+  // More than the pipe holds.
+  await until('records are dropped', () => {
+    write(1000);
+    return log.dropped > 0;
+  });
+  const { dropped } = log;
+  createReadStream(path).resume();
+  await until('the others are written', () => log.written === count - dropped);
+  write(1000);
+  await log.close();
+  t.like(log, { written: count - dropped, dropped });
+});
+
 onLinux.test('records wait if they cannot be written, and above a limit are dropped, counted and logged', async (t) => {
   const said: [string, LogFields | undefined][] = [];
   const logger = { ...silentLogger, error: (message: string, fields?: LogFields) => said.push([message, fields]) };
   // Takes nothing, as a disk that is full.
   const log = new AuditLog({ path: '/dev/full', level: 'changes', rotation, logger, waitingMax: 10 });
   for (let n = 0; n < 25; n++) log.write(record);
+  await until('the write has failed', () => log.dropped > 0);
   t.is(log.dropped, 15);
+  log.write(record);
+  t.is(log.dropped, 16);
   await log.close();
-  t.is(log.dropped, 25);
+  t.is(log.dropped, 26);
   t.is(log.written, 0);
   t.deepEqual([...new Set(said.map(([message]) => message.split(':')[0]))].sort(), [
     'AUDIT RECORDS ARE BEING LOST',
