@@ -32,6 +32,7 @@ const layersByFolder = {
       'disk',
       'clock',
       'turn-budget',
+      'write-debt',
       'deadline',
       'process-limits',
       'given-files',

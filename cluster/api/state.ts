@@ -56,7 +56,7 @@ export interface ApiState {
   /** Handlers only apply read-only txns. */
   readonly kv: Pick<Kv, 'revision' | 'compactedRevision' | 'range' | 'scan' | 'load' | 'compare' | 'keysOf' | 'apply'>;
   /** Resolves once compacted revisions are removed from the tables. */
-  readonly compactionDone: (signal: AbortSignal) => Promise<void>;
+  readonly compactionDone: (signal?: AbortSignal) => Promise<void>;
   readonly auth: Auth;
   readonly authenticator: Authenticator;
   readonly passwords: PasswordHasher;

@@ -170,6 +170,7 @@ export class Driver {
 
   #turn(): void {
     const { raft, reads, machine } = this.#parts;
+    this.#reportApplied();
     this.#feedRaft();
     while (!this.#installing && raft.hasReady()) this.#handle(raft.takeReady());
     reads.applied(machine.appliedIndex);
@@ -214,15 +215,23 @@ export class Driver {
 
   /** Sends messages first, then writes, then applies: peers and disk work while this member applies entries. */
   #handle(ready: Ready): void {
-    const { raft, reads } = this.#parts;
+    const { reads } = this.#parts;
     this.#send(ready.messages);
     if (ready.snapshot === undefined) this.#persist(ready);
     else this.#install(ready, ready.snapshot);
     if (ready.committed.length > 0) this.#apply(ready.committed);
-    const last = ready.committed.at(-1);
-    if (last !== undefined) raft.applied(last.index);
+    this.#reportApplied();
     reads.granted(ready.reads);
     reads.lost(ready.readsLost);
+  }
+
+  /**
+   * Raft hands out only 8 MiB of entries beyond those reported here. So writers wait when the data file falls behind,
+   * instead of filling the memory.
+   */
+  #reportApplied(): void {
+    const { raft, machine } = this.#parts;
+    if (machine.pendingBytes <= this.#options.pauseApplyBytes) raft.applied(machine.appliedIndex);
   }
 
   #apply(entries: readonly Entry[]): void {

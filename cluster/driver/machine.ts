@@ -6,7 +6,7 @@ export interface StateMachine {
   readonly appliedIndex: Index;
   /** The last entry whose changes are durable; the log must keep everything after it. */
   readonly durableIndex: Index;
-  /** Size of the applied changes that are not being committed yet. */
+  /** Size of the applied changes that are not durable yet. */
   readonly pendingBytes: number;
   readonly membership: Membership;
   /** The membership after the entry at `index` was applied; not available before the log's snapshot index. */

@@ -17,7 +17,10 @@ export interface DriverOptions extends LogCompactionOptions {
   readonly tickMs: number;
   /** How long applied changes may wait before they are committed to disk. */
   readonly commitMs: number;
+  /** With more uncommitted changes than this, a commit starts at once. */
   readonly pendingBytesMax: number;
+  /** With more than this, further entries wait for a commit. */
+  readonly pauseApplyBytes: number;
   /** Limit for messages from peers waiting for the next turn; more are dropped, because raft repeats them. */
   readonly inboxMax: number;
   readonly slowApplyMs: number;

@@ -3,7 +3,8 @@ import { ClusterError } from '../errors.js';
 import type { Logger } from '../logger.js';
 import type { LeaseMetrics } from '../metrics.js';
 import type { LeaseId, Term } from '../numbers.js';
-import type { LeaseAction } from '../operations/action.js';
+import type { LeaseAction, LeaseCheckpoint } from '../operations/action.js';
+import { WriteDebt } from '../write-debt.js';
 import type { LeaseDeadlines } from './deadlines.js';
 import type { Leases } from './leases.js';
 import { type ApplyProgress, OutageDetector } from './outages.js';
@@ -36,6 +37,7 @@ export class Lessor {
   readonly #parts: LessorParts;
   readonly #outages: OutageDetector;
   readonly #stop: Cancel;
+  readonly #debt: WriteDebt;
   /** The term in which this member was elected, and the one in which this lessor is ready. */
   #elected: Term | undefined;
   #term: Term | undefined;
@@ -44,6 +46,7 @@ export class Lessor {
   constructor(parts: LessorParts) {
     this.#parts = parts;
     this.#outages = new OutageDetector(lookMs, parts.clock.now());
+    this.#debt = new WriteDebt(parts.clock, (work) => this.#pay(work));
     this.#stop = parts.clock.every(lookMs, () => void this.#look());
   }
 
@@ -85,6 +88,11 @@ export class Lessor {
     }
   }
 
+  /** See WriteDebt. */
+  charge(work: number): void {
+    if (this.#term !== undefined) this.#debt.charge(work);
+  }
+
   stop(): void {
     this.#stop();
     this.leadsIn(undefined);
@@ -121,15 +129,32 @@ export class Lessor {
       do {
         const { expired, checkpoints } = deadlines.due(leasesMax);
         if (expired.length === 0 && checkpoints.length === 0) return;
-        if (checkpoints.length > 0)
-          await this.#propose({ kind: 'lease-checkpoint', leases: checkpoints, term }, () => {});
-        for (const ids of this.#batches(expired))
-          if (await this.#propose({ kind: 'lease-expire', ids, term }, () => deadlines.postpone(ids, retryMs)))
-            this.#expired(ids);
+        if (checkpoints.length > 0) await this.#checkpoint(checkpoints, term);
+        for (const ids of this.#batches(expired)) await this.#expire(ids, term);
       } while (this.#term === term && this.#compensateOutage());
     } finally {
       this.#busy = false;
     }
+  }
+
+  /** Proposes more without waiting for the current batch. A lease and each of its keys count as one unit of work. */
+  #pay(work: number): number {
+    const { deadlines, countKeysOf } = this.#parts;
+    const term = this.#term;
+    if (term === undefined || !this.#compensateOutage()) return 0;
+    const expired: LeaseId[] = [];
+    const checkpoints: LeaseCheckpoint[] = [];
+    let done = 0;
+    while (done < work) {
+      const due = deadlines.due(1);
+      if (due.expired.length === 0 && due.checkpoints.length === 0) break;
+      expired.push(...due.expired);
+      checkpoints.push(...due.checkpoints);
+      done += due.expired.reduce((sum, id) => sum + countKeysOf(id, keysMax), 1);
+    }
+    if (checkpoints.length > 0) void this.#checkpoint(checkpoints, term);
+    if (expired.length > 0) void this.#expire(expired, term);
+    return done;
   }
 
   /** Extends the leases after a period in which renewals could not be served. Returns false while it lasts. */
@@ -141,19 +166,24 @@ export class Lessor {
     return true;
   }
 
-  #expired({ length }: readonly LeaseId[]): void {
-    const { metrics } = this.#parts;
-    if (metrics !== undefined) metrics.expired += length;
+  async #checkpoint(leases: readonly LeaseCheckpoint[], term: Term): Promise<void> {
+    await this.#propose({ kind: 'lease-checkpoint', leases, term });
+  }
+
+  async #expire(ids: readonly LeaseId[], term: Term): Promise<void> {
+    const { deadlines, metrics } = this.#parts;
+    const isApplied = await this.#propose({ kind: 'lease-expire', ids, term });
+    if (!isApplied) deadlines.postpone(ids, retryMs);
+    else if (metrics !== undefined) metrics.expired += ids.length;
   }
 
   /** Returns whether the proposal was applied. */
-  async #propose(action: LeaseAction, onFailure: () => void): Promise<boolean> {
+  async #propose(action: LeaseAction): Promise<boolean> {
     try {
       await this.#parts.propose(action);
       return true;
     } catch (error) {
       this.#parts.logger.warn('failed to revoke or checkpoint leases, retrying', { kind: action.kind, error });
-      onFailure();
       return false;
     }
   }

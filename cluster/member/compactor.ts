@@ -1,5 +1,6 @@
 import type { Cancel, Clock } from '../clock.js';
 import { ClusterError } from '../errors.js';
+import { WriteDebt } from '../write-debt.js';
 
 export interface CompactionPace {
   /** Per step. */
@@ -17,7 +18,7 @@ const maxPendingBytes = 8 * 1024 ** 2;
 const backgroundPauseMs = 4;
 
 interface CompactorParts {
-  readonly clock: Pick<Clock, 'after' | 'paced'>;
+  readonly clock: Pick<Clock, 'after' | 'immediate' | 'paced'>;
   readonly state: {
     readonly keys: { readonly compactionPending: boolean };
     readonly pendingBytes: number;
@@ -30,6 +31,7 @@ interface CompactorParts {
 export class Compactor {
   readonly #parts: CompactorParts;
   readonly #pace: CompactionPace;
+  readonly #debt: WriteDebt;
   readonly #afterStep: (() => void)[] = [];
   #isScheduled = false;
   #isStopped = false;
@@ -38,6 +40,7 @@ export class Compactor {
   constructor(parts: CompactorParts, pace = defaultCompactionPace) {
     this.#parts = parts;
     this.#pace = pace;
+    this.#debt = new WriteDebt(parts.clock, (work) => this.#pay(work));
   }
 
   /** Call at the start, after a compaction was applied, and after a snapshot was installed. */
@@ -51,12 +54,17 @@ export class Compactor {
     else this.#cancelPause = clock.after(pauseMs, schedule);
   }
 
+  /** See WriteDebt. */
+  charge(work: number): void {
+    if (this.#parts.state.keys.compactionPending) this.#debt.charge(work);
+  }
+
   /** Resolves once the rows are removed. @throws ClusterError cancelled, stopped */
-  async done(signal: AbortSignal): Promise<void> {
+  async done(signal?: AbortSignal): Promise<void> {
     while (this.#parts.state.keys.compactionPending) {
       if (this.#isStopped)
         throw new ClusterError('stopped', 'this member is stopping; the compaction continues at its next start');
-      if (signal.aborted)
+      if (signal?.aborted)
         throw new ClusterError('cancelled', 'the caller cancelled the request; the compaction continues');
       await new Promise<void>((resolve) => this.#afterStep.push(resolve));
     }
@@ -78,16 +86,27 @@ export class Compactor {
 
   #step(): void {
     this.#isScheduled = false;
+    this.#remove(this.#pace.changes);
+    this.#debt.credit(this.#pace.changes);
+    // In this order, because notified callers no longer count as waiting.
+    this.wake();
+    this.#notify();
+  }
+
+  #pay(work: number): number {
+    this.#remove(work);
+    if (!this.#parts.state.keys.compactionPending) this.#notify();
+    return work;
+  }
+
+  #remove(changes: number): void {
     if (this.#isStopped) return;
     try {
-      this.#parts.state.compactStep(this.#pace.changes);
+      this.#parts.state.compactStep(changes);
     } catch (error) {
       this.stop();
       this.#parts.onFailure(error);
     }
-    // In this order, because notified callers no longer count as waiting.
-    this.wake();
-    this.#notify();
   }
 
   #notify(): void {

@@ -73,6 +73,7 @@ export const driverOptions = ({
   tickMs: heartbeatMs,
   commitMs: 100,
   pendingBytesMax: 64 << 20,
+  pauseApplyBytes: 256 << 20,
   snapshotEntries,
   catchUpEntries,
   inboxMax: 16_384,

@@ -94,12 +94,13 @@ export class Replica {
       tokens,
       leaseFollower: deadlines,
       onApplied,
+      onWritten: (work) => replica?.charge(work),
       onReplaced: onChanged,
       memberId: identity.memberId,
       onMembers,
       metrics,
       inline,
-      immediate: (callback) => options.clock.paced(callback),
+      clock: options.clock,
     });
     try {
       // The log is created last: when it exists, the state is complete.
@@ -256,7 +257,13 @@ export class Replica {
     const { logger } = this.#options;
     const before = this.state.size;
     logger.info('starting defragmentation', { size: before });
-    await this.state.defragment();
+    try {
+      await this.state.defragment();
+    } catch (error) {
+      // The caller may be gone by now.
+      logger.warn('failed to defragment', { error });
+      throw error;
+    }
     logger.info('finished defragmentation', { size: this.state.size, 'size-before': before });
   }
 
@@ -319,6 +326,13 @@ export class Replica {
     this.#cancelCampaign();
     this.#removal.cancel();
     this.#dataIdCheck.stop();
+  }
+
+  /** Makes a write pay for the jobs that work in steps of a fixed size; see WriteDebt. */
+  charge(work: number): void {
+    this.state.watches.charge(work);
+    this.compactor.charge(work);
+    this.#lessor.charge(work);
   }
 
   membersChanged(): void {

@@ -5,17 +5,20 @@ import { Applier, type ApplyResult, operationNames } from '../apply/applier.js';
 import { createWatchAuthorizer } from '../apply/permissions.js';
 import { Auth } from '../auth/auth.js';
 import type { SimpleTokenStore } from '../auth/tokens.js';
+import type { Clock } from '../clock.js';
 import type { StateMachine } from '../driver/machine.js';
 import { ClusterError } from '../errors.js';
 import { type LeaseObserver, Leases } from '../lease/index.js';
 import { DowngradeState } from '../members/downgrade.js';
 import { Members } from '../members/members.js';
 import { type LeaseMetrics, Metrics } from '../metrics.js';
-import type { Index, MemberId } from '../numbers.js';
+import type { Index, MemberId, Revision } from '../numbers.js';
 import type { Member } from '../operations/action.js';
+import type { Change } from '../operations/kv.js';
 import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
 import { Backend, type BackendOptions, type StateView } from '../store/index.js';
 import { WatchHub } from '../watch/index.js';
+import { workOf } from '../write-debt.js';
 import type { DataDir } from './data/folder.js';
 import { KvProxy } from './keys.js';
 
@@ -27,14 +30,15 @@ interface StateOptions {
   readonly metrics?: Metrics;
   /** Called for every entry with a command, right after it was applied. */
   readonly onApplied: (applied: ApplyResult) => void;
+  /** Called after an entry that has put keys or granted a lease, with the work that it adds; see WriteDebt. */
+  readonly onWritten?: (work: number) => void;
   /** Called when an installed snapshot has replaced the whole state. */
   readonly onReplaced: () => void;
   /** Called when the members have changed, by an entry or a snapshot. */
   readonly onMembers?: () => void;
   /** See BackendOptions.inline. */
   readonly inline?: boolean;
-  /** Schedules the steps of watchers that read the history; see Clock.paced. */
-  readonly immediate: (callback: () => void) => void;
+  readonly clock: Pick<Clock, 'immediate' | 'paced'>;
 }
 
 /**
@@ -57,6 +61,8 @@ export class MemberState implements StateMachine {
   /** The last operation on the whole file. Such operations run one after another. */
   #fileWork: Promise<unknown> = Promise.resolve();
   #membersSeen = 0;
+  /** The work that the current entry has added. */
+  #work = 0;
 
   /** @throws ClusterError store-damaged, disk-full */
   static async open({ store }: DataDir, options: StateOptions): Promise<MemberState> {
@@ -65,7 +71,7 @@ export class MemberState implements StateMachine {
   }
 
   private constructor(backend: Backend, backendOptions: BackendOptions, options: StateOptions) {
-    const { tokens, leaseFollower, immediate, metrics = new Metrics() } = options;
+    const { tokens, leaseFollower, clock, metrics = new Metrics() } = options;
     this.#backend = backend;
     this.#backendOptions = backendOptions;
     this.#options = options;
@@ -73,11 +79,11 @@ export class MemberState implements StateMachine {
     this.leases = new Leases(backend.table, counting(leaseFollower, metrics.leases));
     this.keys = new KvProxy(backend.table, {
       leaseExists: (id) => this.leases.has(id),
-      onChange: (at, change) => this.watches.note(at, change),
+      onChange: (at, change) => this.#noteChange(at, change),
       metrics: metrics.keys,
     });
     this.auth = new Auth(backend.table, tokens);
-    this.watches = new WatchHub({ history: this.keys, grants: createWatchAuthorizer(this.auth), immediate });
+    this.watches = new WatchHub({ history: this.keys, grants: createWatchAuthorizer(this.auth), clock });
     this.members = new Members(backend.table);
     this.#membersSeen = this.members.version;
     this.alarms = new Alarms(backend.table);
@@ -142,7 +148,10 @@ export class MemberState implements StateMachine {
   apply(entry: Entry): void {
     assert.equal(entry.index, this.appliedIndex + 1, 'entries are applied one after the other');
     const began = performance.now();
+    this.#work = 0;
     const applied = this.applier.apply(entry);
+    if (applied?.action === 'lease-grant') this.#work += 1;
+    if (this.#work > 0) this.#options.onWritten?.(this.#work);
     if (applied !== undefined) this.#noteApplied(applied, (performance.now() - began) / 1000);
     this.watches.checkGrants();
     if (applied !== undefined) this.#options.onApplied(applied);
@@ -210,6 +219,11 @@ export class MemberState implements StateMachine {
     this.#noticeMembers();
     this.#options.onReplaced();
     assert.equal(this.appliedIndex, mark.index, 'the copy ends where its mark says');
+  }
+
+  #noteChange(at: Revision, change: Change): void {
+    if (!change.tombstone) this.#work += workOf(change);
+    this.watches.note(at, change);
   }
 
   #noteApplied({ action, outcome }: ApplyResult, seconds: number): void {

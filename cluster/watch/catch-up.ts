@@ -1,6 +1,8 @@
 import { keyToLatin1 } from '../bytes.js';
+import type { Clock } from '../clock.js';
 import { type Revision, revision } from '../numbers.js';
 import type { Change } from '../operations/kv.js';
+import { WriteDebt, workOf } from '../write-debt.js';
 import type { Event, Watcher } from './watcher.js';
 import { WatcherIndex } from './watcher-index.js';
 
@@ -20,14 +22,23 @@ export interface CatchUpBatchLimits {
 interface CatchUpOptions {
   readonly slice: CatchUpBatchLimits;
   readonly history: History;
-  /** Calls back in a later event loop turn. */
-  readonly immediate: (callback: () => void) => void;
+  readonly clock: Pick<Clock, 'immediate' | 'paced'>;
   /** Called for each watcher that has received all changes. */
   readonly onSynced: (watcher: Watcher) => void;
 }
 
 /** A watcher is near the end if about this many slices bring it there. */
 const nearSlices = 10;
+
+/** Slices that writes pay for are larger, which saves passes over the watchers, and responses. */
+const maxPaidSlice: CatchUpBatchLimits = { changesMax: 10_000, bytesMax: 1 << 20 };
+
+/** A part of the history that was read. */
+interface Slice {
+  /** The last revision in it. */
+  readonly end: Revision;
+  readonly work: number;
+}
 
 /**
  * Unsynced watchers: they started in the past, or their client did not read for a while. They get their events from the history,
@@ -42,11 +53,13 @@ const nearSlices = 10;
 export class UnsyncedWatchers {
   readonly #options: CatchUpOptions;
   readonly #index = new WatcherIndex();
+  readonly #debt: WriteDebt;
   #due = false;
   #nearFirst = true;
 
   constructor(options: CatchUpOptions) {
     this.#options = options;
+    this.#debt = new WriteDebt(options.clock, (work) => this.#pay(work));
   }
 
   get size(): number {
@@ -66,21 +79,49 @@ export class UnsyncedWatchers {
   wake(): void {
     if (this.#due || this.#index.size === 0) return;
     this.#due = true;
-    this.#options.immediate(() => {
+    this.#options.clock.paced(() => {
       this.#due = false;
-      this.#slice();
+      this.#step();
     });
   }
 
-  #slice(): void {
-    this.#endCompacted();
-    const readers = [...this.#index].filter(({ stream }) => stream.hasRoom);
+  /** See WriteDebt. */
+  charge(work: number): void {
+    if (this.#index.size > 0) this.#debt.charge(work);
+  }
+
+  #step(): void {
+    const readers = this.#readers();
     if (readers.length === 0) return;
-    const start = this.#startOf(readers);
-    const sharing = new Set(readers.filter(({ next }) => next >= start));
-    const end = this.#collect(start, sharing);
-    for (const watcher of sharing) if (watcher.next <= end) this.#deliver(watcher, end);
+    const near = this.#nearTheEnd(readers);
+    this.#nearFirst = !this.#nearFirst;
+    const group = this.#nearFirst || near.length === 0 ? readers : near;
+    const work = this.#read(group, this.#options.slice);
+    if (group.length === readers.length) this.#debt.credit(work);
     this.wake();
+  }
+
+  /** Only what the oldest watchers read counts as payment. Otherwise clients that keep reconnecting could use it up. */
+  #pay(work: number): number {
+    const limits = (left: number): CatchUpBatchLimits => ({
+      changesMax: Math.min(left, maxPaidSlice.changesMax),
+      bytesMax: maxPaidSlice.bytesMax,
+    });
+    const near = this.#nearTheEnd(this.#readers());
+    if (near.length > 0) this.#read(near, limits(work));
+    let done = 0;
+    while (done < work) {
+      const readers = this.#readers();
+      if (readers.length === 0) break;
+      done += this.#read(readers, limits(work - done));
+    }
+    return done;
+  }
+
+  /** The watchers that can continue now. */
+  #readers(): readonly Watcher[] {
+    this.#endCompacted();
+    return [...this.#index].filter(({ stream }) => stream.hasRoom);
   }
 
   #endCompacted(): void {
@@ -90,28 +131,34 @@ export class UnsyncedWatchers {
     }
   }
 
-  #startOf(readers: readonly Watcher[]): Revision {
+  #nearTheEnd(readers: readonly Watcher[]): readonly Watcher[] {
     const { history, slice } = this.#options;
-    const near = readers.filter(({ next }) => next > history.revision - nearSlices * slice.changesMax);
-    this.#nearFirst = !this.#nearFirst;
-    const group = this.#nearFirst || near.length === 0 ? readers : near;
-    return revision(group.reduce((first, { next }) => Math.min(first, next), history.revision as number));
+    return readers.filter(({ next }) => next > history.revision - nearSlices * slice.changesMax);
   }
 
-  /** Reads one slice and distributes its events. Returns the last revision in it. */
-  #collect(start: Revision, sharing: ReadonlySet<Watcher>): Revision {
-    const { history, slice } = this.#options;
-    let [changes, bytes, end] = [0, 0, start];
+  /** Reads one slice from the position of the oldest reader, and sends its events. Returns the work done. */
+  #read(readers: readonly Watcher[], limits: CatchUpBatchLimits): number {
+    const latest: number = this.#options.history.revision;
+    const start = revision(readers.reduce((first, { next }) => Math.min(first, next), latest));
+    const { end, work } = this.#collect(start, new Set(readers), limits);
+    for (const watcher of readers) if (watcher.next <= end) this.#deliver(watcher, end);
+    return work;
+  }
+
+  #collect(start: Revision, readers: ReadonlySet<Watcher>, { changesMax, bytesMax }: CatchUpBatchLimits): Slice {
+    const { history } = this.#options;
+    let [work, bytes, end] = [0, 0, start];
     for (const event of history.changes(start)) {
-      if (event.revision > end && (changes >= slice.changesMax || bytes >= slice.bytesMax)) return end;
+      if (event.revision > end && (work >= changesMax || bytes >= bytesMax)) return { end, work };
       end = event.revision;
-      changes += 1;
+      work += workOf(event.change);
       bytes += sizeOf(event.change);
       this.#index.visit(keyToLatin1(event.change.key), (watcher) => {
-        if (sharing.has(watcher) && watcher.wants(event)) watcher.collect(event);
+        if (readers.has(watcher) && watcher.wants(event)) watcher.collect(event);
       });
     }
-    return history.revision;
+    // At least 1, so that a payment always ends.
+    return { end: history.revision, work: Math.max(1, work) };
   }
 
   #deliver(watcher: Watcher, end: Revision): void {

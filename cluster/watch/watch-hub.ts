@@ -1,4 +1,5 @@
 import { keyToLatin1 } from '../bytes.js';
+import type { Clock } from '../clock.js';
 import { type Revision, revision } from '../numbers.js';
 import type { Change } from '../operations/kv.js';
 import { type WatchAuthorizer, WatcherRecheck } from './authorization.js';
@@ -10,8 +11,7 @@ import { WatcherIndex } from './watcher-index.js';
 export interface WatchHubOptions {
   readonly history: History;
   readonly grants: WatchAuthorizer;
-  /** Calls back in a later event loop turn. */
-  readonly immediate: (callback: () => void) => void;
+  readonly clock: Pick<Clock, 'immediate' | 'paced'>;
   readonly limits?: WatchLimits;
 }
 
@@ -50,14 +50,14 @@ export class WatchHub implements WatchEventSource {
 
   constructor(options: WatchHubOptions) {
     this.#options = options;
-    const { history, grants, immediate, limits = defaultLimits } = options;
+    const { history, grants, clock, limits = defaultLimits } = options;
     this.#unsentLimits = limits.unsent;
     this.#grantsVersion = grants.version;
     this.#recheck = new WatcherRecheck(grants);
     this.#revision = history.revision;
     this.#unsynced = new UnsyncedWatchers({
       history,
-      immediate,
+      clock,
       slice: limits.slice,
       onSynced: (watcher) => this.#join(watcher),
     });
@@ -98,6 +98,11 @@ export class WatchHub implements WatchEventSource {
       if (this.#touched.length === 0) queueMicrotask(() => this.flush());
       this.#touched.push(watcher);
     });
+  }
+
+  /** See WriteDebt. */
+  charge(work: number): void {
+    this.#unsynced.charge(work);
   }
 
   flush(): void {

@@ -95,8 +95,9 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
     /** As in etcd, the responses of this and `moveLeader` have no header. */
     async defragment(_, context) {
       await runner.checkAdmin(context);
-      // Otherwise the copy would contain the rows that this member has yet to remove.
-      await state.compactionDone(context.signal);
+      // Otherwise the copy would contain the rows that this member has yet to remove. The wait outlasts the caller,
+      // whose timeout is often shorter.
+      await state.compactionDone();
       await state.storage.defragment();
       return {};
     },

@@ -53,7 +53,7 @@ export const limitFlags = {
     4_294_967_295,
     0,
     4_294_967_295,
-    'maximum number of concurrent calls per connection; 0 or above 4096 means 4096',
+    'maximum number of concurrent calls per connection, including watch streams',
   ),
   'grpc-keepalive-min-time': markIgnored(durationFlag('5s', 0, 'pings of clients are always answered')),
   'grpc-keepalive-interval': durationFlag('2h', 0, 'time between pings to clients; 0 disables them'),
@@ -99,7 +99,7 @@ export const maintenanceFlags = {
     'history to keep: a duration such as 5m, a number of hours, or a number of revisions; 0 keeps everything',
   ),
   'compaction-batch-limit': integerFlag(100, 0, 1_000_000, 'number of revisions removed per compaction step'),
-  'compaction-sleep-interval': durationFlag('0s', 0, 'minimum pause between compaction steps'),
+  'compaction-sleep-interval': durationFlag('0s', 0, 'pause between compaction steps; heavy writes add steps'),
   'corrupt-check-time': durationFlag(
     '1h',
     0,

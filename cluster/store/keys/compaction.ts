@@ -3,6 +3,7 @@ import { ClusterError } from '../../errors.js';
 import { CompactionMetrics } from '../../metrics.js';
 import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
+import { workOf } from '../../write-debt.js';
 import type { History } from './history.js';
 import type { KeyTree } from './key-tree.js';
 import {
@@ -98,18 +99,20 @@ export class Compaction {
     this.#compacted = to;
   }
 
-  /** Processes up to `budget` changes. Returns whether rows are left. */
+  /** Processes up to `budget` changes, or fewer large ones (see `workOf`). Returns whether rows are left. */
   step(budget: number): boolean {
     if (!this.pending) return false;
     const began = performance.now();
     const slice: (readonly [ChangeId, RevisionRecord])[] = [];
+    let work = 0;
     for (const change of this.#history.between(this.#swept, this.#compacted)) {
       slice.push(change);
-      if (slice.length >= budget) break;
+      work += workOf(change[1]);
+      if (work >= budget) break;
     }
     for (const [changeId, record] of slice) this.#sweep(changeId, record);
     const last = slice.at(-1);
-    const finished = slice.length < budget || last === undefined;
+    const finished = work < budget || last === undefined;
     this.#sweepFrom(finished ? { main: this.#compacted, sub: lastSub } : last[0]);
     this.#note(began, finished);
     return !finished;

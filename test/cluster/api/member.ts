@@ -122,7 +122,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
   const downgrade = new DowngradeState(tables);
   const backend = { transact: <T>(_: Index, work: () => T): T => work() };
   const applier = new Applier({ backend, kv, auth, leases, members, alarms, downgrade });
-  const watches = new WatchHub({ history: kv, grants: createWatchAuthorizer(auth), immediate: setImmediate });
+  const watches = new WatchHub({ history: kv, grants: createWatchAuthorizer(auth), clock: systemClock });
   const log = new DirectLog(applier, () => watches.checkGrants());
   const lessor = new Lessor({
     leases,

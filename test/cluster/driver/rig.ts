@@ -101,7 +101,7 @@ export async function buildRig(
     onApplied: ({ proposal, outcome }) => proposals.settle(proposal, outcome),
     onReplaced() {},
     inline: true,
-    immediate: clock.immediate,
+    clock,
   });
   t.teardown(() => state.close());
   const membership = { voters, outgoing: [], learners: [] };
@@ -143,6 +143,7 @@ export async function buildRig(
       tickMs,
       commitMs: 100,
       pendingBytesMax: 1 << 20,
+      pauseApplyBytes: 4 << 20,
       snapshotEntries: 1000,
       catchUpEntries: 1000,
       inboxMax: 100,

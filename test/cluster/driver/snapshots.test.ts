@@ -2,6 +2,7 @@ import { copyFile, cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
+import { systemClock } from '../../../cluster/clock.js';
 import type { StateMachine } from '../../../cluster/driver/machine.js';
 import { SnapshotFiles } from '../../../cluster/driver/snapshots.js';
 import { LeaseDeadlines } from '../../../cluster/lease/index.js';
@@ -33,7 +34,7 @@ async function openState({ store }: DataDir): Promise<MemberState> {
     onApplied() {},
     onReplaced() {},
     inline: true,
-    immediate: setImmediate,
+    clock: systemClock,
   });
 }
 

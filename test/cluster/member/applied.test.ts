@@ -1,5 +1,6 @@
 import test from 'ava';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
+import { systemClock } from '../../../cluster/clock.js';
 import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { MemberState } from '../../../cluster/member/state.js';
 import { Metrics } from '../../../cluster/metrics.js';
@@ -31,7 +32,7 @@ test("applied entries are timed by etcd's operation names and by success, includ
       onApplied() {},
       onReplaced() {},
       inline: true,
-      immediate: setImmediate,
+      clock: systemClock,
     },
   );
   t.teardown(() => state.close());

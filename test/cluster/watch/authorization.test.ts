@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { createWatchAuthorizer } from '../../../cluster/apply/permissions.js';
 import { Auth } from '../../../cluster/auth/auth.js';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
+import { systemClock } from '../../../cluster/clock.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { revision } from '../../../cluster/numbers.js';
 import type { AuthOperation } from '../../../cluster/operations/action.js';
@@ -28,7 +29,7 @@ function createScene() {
   const auth = new Auth(memoryTables(), new SimpleTokenStore({ now: () => 0 }));
   for (const operation of [...ann, ...op.withRoot]) auth.apply(operation);
   const grants = createWatchAuthorizer(auth);
-  const hub = new WatchHub({ history: new Kv(memoryTables()), grants, immediate: setImmediate });
+  const hub = new WatchHub({ history: new Kv(memoryTables()), grants, clock: systemClock });
   const stream = hub.open();
   const watchIfPermitted = (user: string | undefined): void => {
     const passwordHash = auth.user(user ?? '')?.passwordHash;

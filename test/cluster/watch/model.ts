@@ -61,10 +61,11 @@ export class WatchModel {
   constructor(random: Random) {
     this.#random = random;
     this.#kv = new Kv(this.#tables, { onChange: (at, change) => this.#changed(at, change) });
+    const later = (callback: () => void): void => void this.#later.push(callback);
     this.#hub = new WatchHub({
       history: this.#kv,
       grants: { version: 0, mayRead: () => true, accessOf: () => ({}) },
-      immediate: (callback) => this.#later.push(callback),
+      clock: { immediate: later, paced: later },
       limits: { unsent: { bytesMax: 800, itemsMax: 6 }, slice: { changesMax: 5, bytesMax: 400 } },
     });
   }
@@ -119,7 +120,10 @@ export class WatchModel {
   #changed(at: Revision, change: Change): void {
     const key = Buffer.from(change.key).toString('latin1');
     this.#log.push({ at, text: textOf(at, change), key, tombstone: change.tombstone });
-    if (!this.#away) this.#hub.note(at, change);
+    if (this.#away) return;
+    this.#hub.note(at, change);
+    // More than a real change is charged, so that these short histories get payments too.
+    this.#hub.charge(2);
   }
 
   #write(): void {

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { systemClock } from '../../../cluster/clock.js';
 import { revision } from '../../../cluster/numbers.js';
 import { putOperation } from '../../../cluster/operations/kv.js';
 import { Kv } from '../../../cluster/store/index.js';
@@ -20,7 +21,7 @@ const all: WatchOptions = {
 function setting() {
   const kv = new Kv(memoryTables(), { onChange: (at, change) => hub.note(at, change) });
   const grants = { version: 0, mayRead: () => true, accessOf: () => ({}) };
-  const hub: WatchHub = new WatchHub({ history: kv, grants, immediate: setImmediate });
+  const hub: WatchHub = new WatchHub({ history: kv, grants, clock: systemClock });
   return { kv, hub };
 }
 

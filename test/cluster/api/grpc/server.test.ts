@@ -279,6 +279,7 @@ test('a client that disconnects aborts its pending requests, not the finished on
   const signals: AbortSignal[] = [];
   const gone = new Promise<void>((resolve) => {
     member.state.compactionDone = async (signal) => {
+      if (signal === undefined) throw new Error('a physical compaction must end with its caller');
       signals.push(signal);
       if (signals.length === 1) return;
       signal.addEventListener('abort', () => resolve());

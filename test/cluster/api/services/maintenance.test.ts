@@ -1,8 +1,13 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import { systemClock } from '../../../../cluster/clock.js';
+import { Compactor } from '../../../../cluster/member/compactor.js';
 import { formatHexId, memberId, noMember } from '../../../../cluster/numbers.js';
 import { kvMethods, maintenanceMethods } from '../../../../cluster/wire/services.js';
+import { until } from '../../../interop/until.js';
 import { addPasswordless, addRole, enable, grant } from '../../auth/operations.js';
 import { startMember, type TestMember } from '../member.js';
+import { ask, framed, openSession, statusText } from '../raw-calls.js';
 import { answered, callsTo } from '../situations.js';
 
 // conformance: Maintenance.Downgrade{*} Maintenance.MoveLeader{*} Maintenance.Alarm{*}
@@ -120,4 +125,26 @@ test('only the leader transfers leadership, and only to voting members', async (
   t.is(await moveLeader(self), 'OK', formatHexId(self));
   member.log.leader = memberId(5n);
   t.is(await moveLeader(self), '9 etcdserver: not leader');
+});
+
+test('a defragmentation still follows when its caller times out during a compaction', async (t) => {
+  const member = await startMember(t);
+  const state = {
+    keys: { compactionPending: true },
+    pendingBytes: 0,
+    compactStep(): void {},
+  };
+  const compactor = new Compactor({ clock: systemClock, state, onFailure() {} }, { changes: 1, pauseMs: 10 });
+  t.teardown(() => compactor.stop());
+  compactor.wake();
+  let defragmentations = 0;
+  member.state.compactionDone = (signal) => compactor.done(signal);
+  member.state.storage = { ...member.state.storage, defragment: async () => void defragmentations++ };
+  const call = { path: maintenanceMethods.defragment.path, chunks: [framed(Buffer.of())] };
+  const answer = await ask(openSession(t, member), { ...call, headers: { 'grpc-timeout': '500m' } });
+  t.is(statusText(answer), '4 Deadline exceeded');
+  await delay(50);
+  t.is(defragmentations, 0);
+  state.keys.compactionPending = false;
+  await until('the member has defragmented', () => defragmentations === 1);
 });

@@ -1,0 +1,56 @@
+import type { Clock } from './clock.js';
+import type { Change } from './operations/kv.js';
+
+/** The unit of work is one change. Copying 16 KiB of it takes about as long again. */
+export const workOf = ({ key, value }: Pick<Change, 'key' | 'value'>): number =>
+  1 + ((key.length + value.length) >> 14);
+
+/**
+ * A put pays for its own change, for the deletion of its key, and for one change of the backlog. Deletions are free, so
+ * deleting a large prefix is not followed by a second long pause.
+ */
+const chargeFactor = 3;
+
+/** Smaller debts are left to the job's own steps. With few writers, those pay everything. */
+const minPayment = 100;
+
+/**
+ * Makes writes pay for a job that they create work for. The job's own steps have a fixed size, to keep latency low, while
+ * a turn of the event loop may apply any number of writes. So each write also adds to the job's debt, and what the steps
+ * have not paid is due at the end of the turn, outside the turn budget. The backlog then shrinks at any rate of writes,
+ * and the writers wait for that work.
+ */
+export class WriteDebt {
+  readonly #clock: Pick<Clock, 'immediate'>;
+  readonly #pay: (work: number) => number;
+  /** Negative after a payment that had to finish a large revision or lease. */
+  #owed = 0;
+  #isDue = false;
+
+  /** @param pay does this much of the job, or all that it can do now, and returns how much that was */
+  constructor(clock: Pick<Clock, 'immediate'>, pay: (work: number) => number) {
+    this.#clock = clock;
+    this.#pay = pay;
+  }
+
+  /** Call with the work of each applied write. */
+  charge(work: number): void {
+    this.#owed += chargeFactor * work;
+    if (this.#isDue || this.#owed < minPayment) return;
+    this.#isDue = true;
+    this.#clock.immediate(() => this.#collect());
+  }
+
+  /** Call with the work of each of the job's own steps. They cannot pay in advance. */
+  credit(work: number): void {
+    if (this.#owed > 0) this.#owed = Math.max(0, this.#owed - work);
+  }
+
+  /** What the job cannot do now is forgiven, so that a payment never exceeds the charges of one turn. */
+  #collect(): void {
+    this.#isDue = false;
+    if (this.#owed < minPayment) return;
+    const done = this.#pay(this.#owed);
+    this.#owed = Math.min(0, this.#owed - done);
+  }
+}
