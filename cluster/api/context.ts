@@ -1,10 +1,10 @@
-import { once } from 'node:events';
 import { TLSSocket } from 'node:tls';
 import { DeadlineTimer } from '../deadline.js';
 import { ClusterError, grpcCodes } from '../errors.js';
 import { lastCommonName } from '../tls/certificate-rules.js';
 import type { EncodedChunks, RequestOf, ResponseOf } from '../wire/method.js';
 import type { RangeBudget } from './flow/range-budget.js';
+import { SendWindow } from './flow/send-window.js';
 import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.js';
 import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
 
@@ -64,6 +64,7 @@ export abstract class ServerCall implements CallContext {
   /** Bytes of the unary response that are counted as unread. */
   #held = 0;
   #rangeBudget: RangeBudget | undefined;
+  #window: SendWindow | undefined;
 
   constructor(transport: NodeJS.EventEmitter) {
     this.#transport = transport;
@@ -146,12 +147,10 @@ export abstract class ServerCall implements CallContext {
     else this.#rangeBudget.sending(this, bytes);
   }
 
-  /** Backpressure: counts a response of this size as unread, and resolves when the next one can be sent. */
-  protected room(bytes: number): Promise<unknown> {
-    const room = once(this.#transport, 'drain', { signal: this.signal });
-    if (bytes < minTrackedResponseBytes) return room;
-    this.unread.hold(bytes, 'stream');
-    return room.finally(() => this.unread.release(bytes, 'stream'));
+  /** Call when a response of this size has left the transport's buffer full. Returns what `write` does. */
+  protected room(bytes: number): Promise<unknown> | undefined {
+    this.#window ??= new SendWindow(this.#transport, this.unread, this.signal);
+    return this.#window.add(bytes);
   }
 
   /** Records the status. Returns false when the call had already ended. */

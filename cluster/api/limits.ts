@@ -5,10 +5,23 @@ const kibibyte = 1024;
 const mebibyte = 1024 ** 2;
 
 /**
- * Maximum number of concurrent calls per connection. Go clients send all calls on one connection, and queue further
- * ones. Also limits the running handlers of streams that were reset (CVE-2023-44487).
+ * Maximum number of concurrent calls per connection, to which its open streams are added. Go clients send all calls on
+ * one connection, and queue further ones. Also limits the running handlers of streams that were reset (CVE-2023-44487).
  */
 export const maxCallsPerConnection = 4096;
+
+export interface StreamLimits {
+  readonly perConnection: number;
+  readonly perMember: number;
+  /** A connection may open this many even when others have used up `perMember`. */
+  readonly alwaysAllowed: number;
+}
+
+/** Some clients, such as jetcd, open a stream for each watch. */
+export const streamLimits: StreamLimits = { perConnection: 32_768, perMember: 131_072, alwaysAllowed: 100 };
+
+/** For the gateway's streams, and separately for its other calls. */
+export const maxGatewayCalls = 4096;
 
 const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Number);
 
@@ -41,7 +54,7 @@ export const sessionOptions = (streamsMax: number): ServerOptions & { readonly s
   },
   // In MB. Above it, Node resets new streams, and ends the connection after 100 of them. It counts an event once for
   // each watch stream, although they share its memory. So `unreadResponseLimits` apply instead.
-  maxSessionMemory: 4 * maxCallsPerConnection,
+  maxSessionMemory: 4 * (maxCallsPerConnection + streamLimits.perConnection),
   ...resetOptions,
 });
 

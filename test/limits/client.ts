@@ -33,7 +33,7 @@ export class Client {
   /** Sent with every call. */
   metadata: OutgoingHttpHeaders = {};
 
-  constructor({ url, secureContext }: Member) {
+  constructor({ url, secureContext }: Pick<Member, 'url'> & Partial<Pick<Member, 'secureContext'>>) {
     this.session = connect(url, { ...generousLimits, secureContext }).on('error', () => undefined);
     this.socketClosed = new Promise((resolve) => {
       this.session.once('connect', (_, socket) => socket.once('close', () => resolve()));

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../cluster/wire/services.js';
-import type { Client, Outcome } from './client.js';
+import { kvMethods, watchMethods } from '../../cluster/wire/services.js';
+import { type Client, encode, type Outcome, outcomeOf } from './client.js';
 import type { Member } from './members.js';
 import type { Scene } from './scene.js';
 
@@ -38,6 +38,24 @@ export async function spread(
 ): Promise<Outcome[]> {
   const clients = await inBatches(calls / perConnection, 100, () => scene.connect(member));
   return atOnce(calls, (n) => call(clients[n % clients.length] as Client, n));
+}
+
+/** Returns when the watch is created, and leaves it open. */
+export function watchThroughGateway({ session }: Client): Promise<Outcome> {
+  const stream = session.request({ ':method': 'POST', ':path': '/v3/watch' });
+  stream.resume().write('{"create_request":{"key":"aw=="}}');
+  return new Promise((resolve) => {
+    stream.on('response', ({ ':status': status }) => resolve(status === 200 ? 'OK' : `HTTP ${status}`));
+    stream.on('error', ({ message }) => resolve(message));
+  });
+}
+
+/** The same on a gRPC stream of its own. */
+export function openWatch(client: Client): Promise<Outcome> {
+  const stream = client.open(watchMethods.watch);
+  stream.write(encode(watchMethods.watch, { createRequest: { key: Buffer.from('k') } }));
+  const created = new Promise<Outcome>((resolve) => stream.once('data', () => resolve('OK')));
+  return Promise.race([created, outcomeOf(stream)]);
 }
 
 export const numberedKey = (n: number): Buffer => Buffer.from(`k/${String(n).padStart(8, '0')}`);

@@ -114,7 +114,7 @@ export class UnreadResponses implements ReadQueue {
   }
 }
 
-/** Smaller responses are not counted, because that would slow down every call. `maxCallsPerConnection` limits them. */
+/** Smaller responses are not counted, because that would slow down every call. The number of calls limits them. */
 export const minTrackedResponseBytes = 4 * 1024;
 
 /** Assumed size for a connection without unread responses when shares are compared: about one large response. */

@@ -106,6 +106,7 @@ export class GrpcCall extends ServerCall {
   /** Does not wait for the rest of the request. */
   end(status?: Status, extra?: OutgoingHttpHeaders): void {
     if (!this.settle(status?.code ?? grpcCodes.OK)) return;
+    if (status !== undefined) this.#connection.logRefusal(status, this.path);
     const stream = this.#stream;
     const trailers = { ...(status === undefined ? okTrailers : trailersOf(status)), ...extra };
     if (!stream.headersSent) {

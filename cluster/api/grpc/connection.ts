@@ -3,11 +3,13 @@ import type { Socket } from 'node:net';
 import { remoteHostPort } from '../../address.js';
 import type { RateLimitedLog } from '../../logger.js';
 import { type ClientCertificate, type MethodKind, verifiedClientCertificate } from '../context.js';
+import { OpenStreams, type StreamBudget } from '../flow/open-streams.js';
+import { logRefusal } from '../flow/refusals.js';
 import { type Rate, TokenBucket } from '../flow/token-bucket.js';
 import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.js';
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
-import { cancellationLimit, canRaiseResetLimit, connectionWindowBytes } from '../limits.js';
+import { cancellationLimit, canRaiseResetLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.js';
 import { TerminationDetector } from './termination.js';
 
 /** A long-running call that the server can abort. */
@@ -23,10 +25,20 @@ const cancellationHint = canRaiseResetLimit
   ? "check the client's timeouts and retries"
   : 'run the member with Node.js 22.10 or later, which allows more';
 
+/** What all connections of a member share. */
+interface ConnectionParts {
+  readonly held: UnreadResponseBudget;
+  readonly received: UnfinishedRequests;
+  readonly streams: StreamBudget;
+  readonly log: RateLimitedLog;
+  readonly cancellationRate?: Rate | undefined;
+}
+
 export class Connection {
   readonly remote: string;
   readonly unread: UnreadResponses;
   readonly received: PartialRequestCounter;
+  readonly streams: OpenStreams;
   readonly #session: ServerHttp2Session;
   readonly #socket: Socket;
   readonly #lasting = new Map<LastingCall, MethodKind>();
@@ -41,10 +53,7 @@ export class Connection {
   constructor(
     session: ServerHttp2Session,
     socket: Socket,
-    held: UnreadResponseBudget,
-    received: UnfinishedRequests,
-    log: RateLimitedLog,
-    cancellationRate: Rate = cancellationLimit,
+    { held, received, streams, log, cancellationRate = cancellationLimit }: ConnectionParts,
   ) {
     this.#log = log;
     this.#cancellations = new TokenBucket(cancellationRate);
@@ -52,6 +61,9 @@ export class Connection {
     this.#socket = socket;
     this.#termination = new TerminationDetector(session, socket);
     this.received = received.share();
+    this.streams = new OpenStreams(streams, (maxConcurrentStreams) => {
+      if (!session.destroyed) session.settings({ maxConcurrentStreams });
+    });
     this.remote = remoteHostPort(socket);
     this.unread = held.forConnection(this.remote, () => this.destroy());
     session.once('close', () => this.unread.close());
@@ -71,15 +83,16 @@ export class Connection {
     return this.#certificate;
   }
 
-  /** Number of running handlers, including those whose stream was reset by the client. */
-  get atWork(): number {
-    return this.#atWork;
+  /** Whether no further handler may start. Those whose stream was reset by the client count until they end. */
+  get isBusy(): boolean {
+    return this.#atWork >= Math.max(maxCallsPerConnection, this.streams.maxCalls);
   }
 
   /** @param done never rejects */
   work(done: Promise<void>): void {
     this.#atWork += 1;
     done.then(this.#worked);
+    if (this.#atWork === this.streams.maxCalls) this.#logWaiting(`the connection has ${this.#atWork} running calls`);
   }
 
   readonly #worked = (): void => {
@@ -106,6 +119,19 @@ export class Connection {
       this.#logClosed('the client cancels too many calls', cancellationHint);
       this.close();
     });
+  }
+
+  logRefusal(status: Status, path: string): void {
+    logRefusal(this.#log, status, { path, remote: this.remote });
+  }
+
+  /** Call periodically. Short waits for a client to read are normal, so they are not logged as they begin. */
+  logIfUnread(): void {
+    if (this.unread.isFull && this.unread.waiting.length > 0) this.#logWaiting('the client has unread responses');
+  }
+
+  #logWaiting(reason: string): void {
+    this.#log.warn('further calls of a client have to wait', { 'remote-addr': this.remote, reason }, reason);
   }
 
   #logClosed(reason: string, hint?: string): void {

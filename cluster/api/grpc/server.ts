@@ -13,6 +13,7 @@ import { type Logger, RateLimitedLog } from '../../logger.js';
 import { noMember } from '../../numbers.js';
 import { FrameReader } from '../../wire/grpc-frames.js';
 import type { ServedMethod } from '../context.js';
+import { isOpenEnded, StreamBudget } from '../flow/open-streams.js';
 import type { UnreadResponseLimits } from '../flow/stalls.js';
 import type { Rate } from '../flow/token-bucket.js';
 import {
@@ -24,15 +25,17 @@ import {
 import { UnreadResponseBudget } from '../flow/unread-responses.js';
 import { framingErrorStatus, isCompressed, isGrpc, truncatedRequestStatus } from '../grpc-headers.js';
 import type { Gateway } from '../http/gateway.js';
+import { gatewayPaths } from '../http/gateway-paths.js';
 import { allowAllOrigins, type OriginOptions } from '../http/origins.js';
 import { defaultBodyTimeoutMs, type HttpHandler } from '../http/page.js';
 import { createClientHttpHandler } from '../http/pages.js';
 import {
   grpcOverheadBytes,
   keepAliveMs,
-  maxCallsPerConnection,
   maxPartialRequestBytes,
+  type StreamLimits,
   sessionOptions,
+  streamLimits,
   unreadResponseLimits,
 } from '../limits.js';
 import { defaultSlowThresholds, type SlowRequestThresholds } from '../services/slow-requests.js';
@@ -50,8 +53,9 @@ export interface GrpcServerOptions {
   readonly electionMs?: number;
   readonly logger: Logger;
   readonly access?: OriginOptions;
-  /** --max-concurrent-streams, at most `maxCallsPerConnection`. */
+  /** --max-concurrent-streams */
   readonly streamsMax?: number;
+  readonly streamLimits?: StreamLimits;
   /** --enable-grpc-gateway. Default: true. */
   readonly gatewayEnabled?: boolean;
   readonly slowLimits?: SlowRequestThresholds;
@@ -79,6 +83,8 @@ const timerMsMax = 2 ** 31 - 1;
 const noMessage = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got none' };
 const another = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got another' };
 
+const tooManyCalls = { code: grpcCodes.RESOURCE_EXHAUSTED, text: 'this connection has too many running calls' };
+
 const unsupported = { 'grpc-accept-encoding': 'identity' };
 
 /**
@@ -100,6 +106,7 @@ export class GrpcServer {
   readonly #bodyMs: number;
   readonly #held: UnreadResponseBudget;
   readonly #received: UnfinishedRequests;
+  readonly #streams: StreamBudget;
   readonly #stopping = new AbortController();
   readonly #leaderLoss: NodeJS.Timeout;
   readonly #terminationChecks: NodeJS.Timeout;
@@ -116,7 +123,7 @@ export class GrpcServer {
       logger,
       access = allowAllOrigins,
       gatewayEnabled = true,
-      streamsMax = maxCallsPerConnection,
+      streamsMax = Number.POSITIVE_INFINITY,
     } = options;
     const sessions = sessionOptions(streamsMax);
     this.settings = sessions.settings;
@@ -126,6 +133,7 @@ export class GrpcServer {
     this.#cancellationRate = options.cancellationRate;
     this.#bodyMs = options.bodyMs ?? defaultBodyTimeoutMs;
     this.#received = new UnfinishedRequests(options.receivedBytesMax ?? maxPartialRequestBytes);
+    this.#streams = new StreamBudget(options.streamLimits ?? streamLimits, streamsMax);
     const { slowLimits = defaultSlowThresholds } = options;
     this.#methods = servedMethods({ state, requestBytesMax, logger, slowLimits, stopping: this.#stopping.signal });
     this.#messageBytesMax = requestBytesMax + grpcOverheadBytes;
@@ -141,7 +149,10 @@ export class GrpcServer {
       this.#pinging = setInterval(() => this.#ping(timeoutMs), Math.min(intervalMs, timerMsMax)).unref();
     const checkMs = Math.max(minCheckMs, Math.min(timeoutMs, usualKeepalive.timeoutMs));
     this.#terminationChecks = setInterval(() => {
-      for (const connection of this.#connections) connection.closeIfTerminated();
+      for (const connection of this.#connections) {
+        connection.logIfUnread();
+        connection.closeIfTerminated();
+      }
     }, checkMs).unref();
     this.#server.on('session', (session) => this.#admit(session, this.#accepted ?? session.socket));
   }
@@ -189,6 +200,7 @@ export class GrpcServer {
       held: this.#held,
       received: this.#received,
       bodyMs: this.#bodyMs,
+      log: this.#log,
     };
     this.#gateway ??= import('../http/gateway.js').then(({ Gateway }) => new Gateway(options));
     return this.#gateway;
@@ -199,7 +211,13 @@ export class GrpcServer {
   }
 
   #admit(session: ServerHttp2Session, socket: Socket): void {
-    const connection = new Connection(session, socket, this.#held, this.#received, this.#log, this.#cancellationRate);
+    const connection = new Connection(session, socket, {
+      held: this.#held,
+      received: this.#received,
+      streams: this.#streams,
+      log: this.#log,
+      cancellationRate: this.#cancellationRate,
+    });
     this.#connections.add(connection);
     session.on('stream', (stream, headers, flags) => this.#begin(connection, stream, headers, flags));
     session.once('close', () => {
@@ -218,6 +236,7 @@ export class GrpcServer {
       else if (isCompressed(headers)) refuseEncoding(call, headers);
       else this.#receive(call, stream, connection, served);
     } else if (served === undefined) {
+      if (this.#isGatewayStream(headers[':path'] ?? '')) connection.streams.add(stream);
       coalesceChunks(stream);
       this.#pages.emit('stream', stream, headers, flags);
     } else {
@@ -225,11 +244,26 @@ export class GrpcServer {
     }
   }
 
+  /** The gateway has its own limit for these, but they must not displace the connection's other calls either. */
+  #isGatewayStream(url: string): boolean {
+    const method = gatewayPaths.get(url.replace(/^\/v3beta\//, '/v3/').replace(/\?.*/, '')) ?? '';
+    const served = this.#methods.get(method);
+    return served !== undefined && isOpenEnded(method, served);
+  }
+
   #receive(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, served: ServedMethod): void {
+    if (isOpenEnded(call.path, served)) {
+      const { refusal } = connection.streams;
+      if (refusal !== undefined) {
+        call.end(refusal);
+        return;
+      }
+      connection.streams.add(stream);
+    }
     if (served.kind !== 'bidirectional') {
       this.#receiveOne(call, stream, connection, served);
-    } else if (connection.atWork >= maxCallsPerConnection) {
-      refuseMore(call);
+    } else if (connection.isBusy) {
+      call.end(tooManyCalls);
     } else {
       const messages = new IncomingMessages(stream, this.#messageBytesMax, connection.received, (status) => {
         served.noteUnreadable();
@@ -259,7 +293,7 @@ export class GrpcServer {
       if (call.over) return;
       const [message] = messages;
       if (message === undefined) call.end(reader.isInside ? truncatedRequestStatus : noMessage);
-      else if (connection.atWork >= maxCallsPerConnection) refuseMore(call);
+      else if (connection.isBusy) call.end(tooManyCalls);
       else if (kind === 'unary') connection.work(serve(message, call));
       else connection.workLong(call, kind, serve(message, call));
     };
@@ -270,6 +304,3 @@ export class GrpcServer {
 function refuseEncoding(call: GrpcCall, { 'grpc-encoding': encoding }: IncomingHttpHeaders): void {
   call.end({ code: grpcCodes.UNIMPLEMENTED, text: `message encoding "${encoding}" is not supported` }, unsupported);
 }
-
-const refuseMore = (call: GrpcCall): void =>
-  call.end({ code: grpcCodes.RESOURCE_EXHAUSTED, text: `this connection has ${maxCallsPerConnection} running calls` });

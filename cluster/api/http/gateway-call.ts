@@ -1,10 +1,12 @@
 import type { Type } from 'protobufjs';
 import { remoteHostPort } from '../../address.js';
 import { grpcCodes } from '../../errors.js';
+import type { RateLimitedLog } from '../../logger.js';
 import { frameHeaderBytes } from '../../wire/grpc-frames.js';
 import { protoToJson } from '../../wire/json.js';
 import { EncodedChunks } from '../../wire/method.js';
 import { type ClientCertificate, ServerCall, verifiedClientCertificate } from '../context.js';
+import { logRefusal } from '../flow/refusals.js';
 import type { UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { type JsonWriter, jsonSliceBytes } from './json-writer.js';
@@ -22,6 +24,7 @@ interface GatewayCallOptions {
   readonly lasting: boolean;
   readonly unread: UnreadResponses;
   readonly writer: JsonWriter;
+  readonly log: RateLimitedLog;
 }
 
 const expired: Status = { code: grpcCodes.DEADLINE_EXCEEDED, text: 'context deadline exceeded' };
@@ -95,7 +98,8 @@ export class GatewayCall extends ServerCall {
 
   #end(status: Status, bodyOf: (status: Status) => string): void {
     if (!this.settle(status.code)) return;
-    const { response } = this.#options;
+    const { response, log } = this.#options;
+    logRefusal(log, status, this);
     const isError = status.code !== grpcCodes.OK;
     if (response.headersSent) response.end(isError ? errorLine(status) : undefined);
     else if (!isError) sendResponse(response, { status: 200, type: json, body: '' });

@@ -2,12 +2,15 @@ import type { Socket } from 'node:net';
 import type { Type } from 'protobufjs';
 import { remoteHostPort } from '../../address.js';
 import { ClusterError, grpcCodes } from '../../errors.js';
+import type { RateLimitedLog } from '../../logger.js';
 import { methodMessageTypes } from '../../wire/json.js';
 import type { ServedMethod } from '../context.js';
+import { isOpenEnded } from '../flow/open-streams.js';
+import { logRefusal } from '../flow/refusals.js';
 import { coalesceChunks, type PartialRequestCounter, type UnfinishedRequests } from '../flow/unfinished-requests.js';
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
-import { maxCallsPerConnection } from '../limits.js';
+import { maxGatewayCalls } from '../limits.js';
 import { type BodyLimits, RequestBodyError, readBodyMessages, readFirstBodyMessage } from './gateway-body.js';
 import { errorBody, GatewayCall } from './gateway-call.js';
 import { gatewayPaths } from './gateway-paths.js';
@@ -28,12 +31,15 @@ interface GatewayOptions {
   readonly received: UnfinishedRequests;
   /** How long a client may take to send a body, or to complete a message of a stream. */
   readonly bodyMs: number;
+  readonly log: RateLimitedLog;
 }
 
 /** The JSON gateway: etcd's API as POST requests below /v3/, served by the same handlers as gRPC. */
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #calls = new Set<GatewayCall>();
+  /** Counted apart from `#calls`, so that watches cannot displace other calls. */
+  readonly #streams = new Set<GatewayCall>();
   readonly #writer = new JsonWriter();
   readonly #unread = new WeakMap<Socket, UnreadResponses>();
   readonly #received = new WeakMap<Socket, PartialRequestCounter>();
@@ -46,31 +52,41 @@ export class Gateway {
     const method = gatewayPaths.get(path) ?? '';
     const served = this.#options.methods.get(method);
     if (served === undefined) respondAndDiscardBody(request, response, notFound);
+    else if (request.headers.upgrade?.toLowerCase() === 'websocket')
+      respondAndDiscardBody(request, response, noWebSocket);
     else if (request.method !== 'POST') respondAndDiscardBody(request, response, notAllowed);
-    else if (this.#calls.size >= maxCallsPerConnection) respondAndDiscardBody(request, response, tooMany);
-    else {
-      const types = methodMessageTypes(method);
-      coalesceChunks(request);
-      const lasting = served.kind !== 'unary';
-      const unread = this.#unreadOf(request.socket);
-      const call = new GatewayCall({
-        request,
-        response,
-        path: method,
-        type: types.response,
-        lasting,
-        unread,
-        writer: this.#writer,
-      });
-      this.#calls.add(call);
-      void awaitEarlierResponses(request, response)
-        .then((isOpen) => (isOpen ? this.#work(served, call, request, types.request) : undefined))
-        .finally(() => this.#calls.delete(call));
+    else this.#begin(method, served, request, response);
+  }
+
+  #begin(method: string, served: ServedMethod, request: HttpRequest, response: HttpResponseWriter): void {
+    const { log } = this.#options;
+    const running = isOpenEnded(method, served) ? this.#streams : this.#calls;
+    if (running.size >= maxGatewayCalls) {
+      const status = running === this.#streams ? tooManyStreams : tooManyCalls;
+      logRefusal(log, status, { path: method, remote: remoteHostPort(request.socket) });
+      respondAndDiscardBody(request, response, answer(429, status.code, status.text));
+      return;
     }
+    const types = methodMessageTypes(method);
+    coalesceChunks(request);
+    const call = new GatewayCall({
+      request,
+      response,
+      path: method,
+      type: types.response,
+      lasting: served.kind !== 'unary',
+      unread: this.#unreadOf(request.socket),
+      writer: this.#writer,
+      log,
+    });
+    running.add(call);
+    void awaitEarlierResponses(request, response)
+      .then((isOpen) => (isOpen ? this.#work(served, call, request, types.request) : undefined))
+      .finally(() => running.delete(call));
   }
 
   close(status: Status): void {
-    for (const call of this.#calls) call.abandon(status);
+    for (const call of [...this.#calls, ...this.#streams]) call.abandon(status);
   }
 
   #unreadOf(socket: Socket): UnreadResponses {
@@ -145,4 +161,17 @@ const answer = (status: number, code: number, text: string): HttpResponse => ({
 const notFound = answer(404, grpcCodes.NOT_FOUND, 'Not Found');
 /** The response of etcd's gateway since 3.5; 3.4 returns 405. */
 const notAllowed = answer(501, grpcCodes.UNIMPLEMENTED, 'Method Not Allowed');
-const tooMany = answer(429, grpcCodes.RESOURCE_EXHAUSTED, `the gateway has ${maxCallsPerConnection} running calls`);
+const noWebSocket = answer(
+  501,
+  grpcCodes.UNIMPLEMENTED,
+  'WebSocket is not supported: send a POST request, and read its response line by line',
+);
+
+const tooManyCalls: Status = {
+  code: grpcCodes.RESOURCE_EXHAUSTED,
+  text: `the gateway has ${maxGatewayCalls} running calls`,
+};
+const tooManyStreams: Status = {
+  code: grpcCodes.RESOURCE_EXHAUSTED,
+  text: `too many open streams: the gateway has ${maxGatewayCalls}`,
+};

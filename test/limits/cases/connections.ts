@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { frame, preface } from '../../raw-http2.js';
-import type { Client, Outcome } from '../client.js';
+import type { Outcome } from '../client.js';
 import { type LimitCase, timeoutFactors } from '../limit-case.js';
-import { atOnce, inBatches, kibibyte, sendAndWait, spread } from '../loads.js';
+import { atOnce, inBatches, kibibyte, sendAndWait, spread, watchThroughGateway } from '../loads.js';
 import { whileSuspended } from '../members.js';
 import type { Scene } from '../scene.js';
 
@@ -16,16 +16,6 @@ async function connectAndRead({ connect }: Scene): Promise<Outcome> {
     await delay(backoffMs * (0.8 + 0.4 * Math.random()));
   }
   return 'closed';
-}
-
-/** Returns when the watch is created, and leaves it open. */
-function watchThroughGateway({ session }: Client): Promise<Outcome> {
-  const stream = session.request({ ':method': 'POST', ':path': '/v3/watch' });
-  stream.resume().write('{"create_request":{"key":"aw=="}}');
-  return new Promise((resolve) => {
-    stream.on('response', ({ ':status': status }) => resolve(status === 200 ? 'OK' : `HTTP ${status}`));
-    stream.on('error', ({ message }) => resolve(message));
-  });
 }
 
 export const connectionCases: readonly LimitCase[] = [
@@ -131,10 +121,11 @@ export const connectionCases: readonly LimitCase[] = [
     cross: ({ openSocket }, ms) => sendAndWait(openSocket(), `${unfinishedGet}\r\n`, ms),
   },
   {
-    subject: 'concurrent gateway calls, including watches',
+    subject: 'open gateway streams; other gateway calls',
     limit: 4096,
     cross: (scene, calls) => spread(scene, { calls, perConnection: 1000 }, watchThroughGateway),
     refusal: /^HTTP 429$/,
+    log: /too many open streams/,
   },
   {
     subject: "time to send a gateway request's body",

@@ -3,7 +3,7 @@ import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/ser
 import { callFrames, frame, opening } from '../../raw-http2.js';
 import { type Client, encode, type Outcome, outcomeOf } from '../client.js';
 import type { LimitCase } from '../limit-case.js';
-import { atOnce, inBatches, kibibyte, sendAndWait, times } from '../loads.js';
+import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, spread, times } from '../loads.js';
 import type { Scene } from '../scene.js';
 
 const frequentChecks = ['--grpc-keepalive-timeout=1s'];
@@ -88,9 +88,35 @@ export const http2Cases: readonly LimitCase[] = [
     cross: ({ client }, count) => inBatches(count, 100, () => renewOnce(client)),
   },
   {
-    subject: 'concurrent gRPC calls per connection',
+    subject: 'other concurrent calls per connection',
     limit: 4096,
     cross: ({ client }, count) => atOnce(count, () => client.put('k')),
+  },
+  {
+    subject: 'open streams per connection',
+    variant: 'below the limit',
+    limit: 32_768,
+    factors: [1],
+    cross: async ({ client }, count) => [...(await atOnce(count, () => openWatch(client))), await client.put('k')],
+  },
+  {
+    subject: 'open streams per connection',
+    limit: 32_768,
+    factors: [2],
+    cross: async ({ client }, count) => [
+      ...(await inBatches(count, 1000, () => openWatch(client))),
+      await client.put('k'),
+    ],
+    refusal: /^RESOURCE_EXHAUSTED too many open streams: this connection/,
+    log: /too many open streams/,
+  },
+  {
+    subject: 'open streams of all connections',
+    limit: 131_072,
+    factors: [1.125],
+    cross: (scene, calls) => spread(scene, { calls, perConnection: 20_000 }, openWatch),
+    refusal: /^RESOURCE_EXHAUSTED too many open streams: this member/,
+    log: /too many open streams/,
   },
   {
     subject: 'request headers over HTTP/2',

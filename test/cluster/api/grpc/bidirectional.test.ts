@@ -4,11 +4,13 @@ import type { AddressInfo } from 'node:net';
 import { Client, type ClientDuplexStream, credentials, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import type { BidirectionalHandler, CallContext } from '../../../../cluster/api/context.js';
+import { StreamBudget } from '../../../../cluster/api/flow/open-streams.js';
 import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.js';
 import { GrpcCall } from '../../../../cluster/api/grpc/call.js';
 import { Connection } from '../../../../cluster/api/grpc/connection.js';
 import { IncomingMessages } from '../../../../cluster/api/grpc/incoming-messages.js';
 import { serveBidirectional } from '../../../../cluster/api/grpc/method-kinds.js';
+import { streamLimits } from '../../../../cluster/api/limits.js';
 import { defaultSlowThresholds, SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
 import { ClusterError } from '../../../../cluster/errors.js';
 import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
@@ -57,13 +59,12 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
     const call = new GrpcCall(
       stream,
       headers,
-      new Connection(
-        session,
-        session.socket,
-        heldAnswers(),
-        new UnfinishedRequests(1024 ** 2),
-        new RateLimitedLog(silentLogger),
-      ),
+      new Connection(session, session.socket, {
+        held: heldAnswers(),
+        received: new UnfinishedRequests(1024 ** 2),
+        streams: new StreamBudget(streamLimits, 4096),
+        log: new RateLimitedLog(silentLogger),
+      }),
     );
     latest = { call, session };
     void served.serve(

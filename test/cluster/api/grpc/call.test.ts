@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
+import { StreamBudget } from '../../../../cluster/api/flow/open-streams.js';
 import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.js';
 import { GrpcCall } from '../../../../cluster/api/grpc/call.js';
 import { Connection } from '../../../../cluster/api/grpc/connection.js';
+import { streamLimits } from '../../../../cluster/api/limits.js';
 import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
 import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
@@ -28,13 +30,12 @@ async function openCall(t: ExecutionContext): Promise<{ call: GrpcCall; stream: 
     call: new GrpcCall(
       incoming,
       headers,
-      new Connection(
-        incoming.session,
-        incoming.session.socket,
-        heldAnswers(),
-        new UnfinishedRequests(1024 ** 2),
-        new RateLimitedLog(silentLogger),
-      ),
+      new Connection(incoming.session, incoming.session.socket, {
+        held: heldAnswers(),
+        received: new UnfinishedRequests(1024 ** 2),
+        streams: new StreamBudget(streamLimits, 4096),
+        log: new RateLimitedLog(silentLogger),
+      }),
     ),
     stream,
   };

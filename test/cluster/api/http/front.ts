@@ -22,6 +22,7 @@ export interface FrontOptions {
   readonly gatewayEnabled?: boolean;
   readonly requestBytesMax?: number;
   readonly streamsMax?: number;
+  readonly streamLimits?: NonNullable<GrpcServerOptions['streamLimits']>;
   readonly receivedBytesMax?: number;
   readonly bodyMs?: number;
   readonly keepalive?: NonNullable<GrpcServerOptions['keepalive']>;

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { request as httpRequest } from 'node:http';
+import { get, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:http2';
+import { text as readText } from 'node:stream/consumers';
 import test, { type ExecutionContext } from 'ava';
 import { gatewayPaths } from '../../../../cluster/api/http/gateway-paths.js';
 import { memberId, revision } from '../../../../cluster/numbers.js';
@@ -304,3 +305,11 @@ async function notFound(_: ExecutionContext, { url }: TestFront): Promise<readon
   }
   return missing;
 }
+
+test('a request for a WebSocket is told that there is none', async (t) => {
+  const { url } = await startFront(t);
+  const headers = { connection: 'Upgrade', upgrade: 'WebSocket', 'sec-websocket-version': '13' };
+  const response = await new Promise<IncomingMessage>((resolve) => get(`${url}/v3/watch`, { headers }, resolve));
+  t.is(response.statusCode, 501);
+  t.regex(await readText(response), /WebSocket is not supported/);
+});

@@ -1,0 +1,79 @@
+import { grpcCodes } from '../../errors.js';
+import { electionMethods, lockMethods } from '../../wire/services.js';
+import type { ServedMethod } from '../context.js';
+import type { Status } from '../grpc-headers.js';
+import { maxCallsPerConnection, type StreamLimits } from '../limits.js';
+
+const waitingPaths: ReadonlySet<string> = new Set([lockMethods.lock.path, electionMethods.campaign.path]);
+
+/** Whether a call may never end: a stream, or the wait for a lock or an election. All of these count as streams. */
+export const isOpenEnded = (path: string, { kind }: ServedMethod): boolean =>
+  kind !== 'unary' || waitingPaths.has(path);
+
+/** The open streams of all connections together. */
+export class StreamBudget {
+  readonly limits: StreamLimits;
+  /** --max-concurrent-streams */
+  readonly maxConcurrent: number;
+  count = 0;
+
+  constructor(limits: StreamLimits, maxConcurrent: number) {
+    this.limits = limits;
+    this.maxConcurrent = maxConcurrent;
+  }
+}
+
+/**
+ * The open streams of one connection. A client queues the calls beyond HTTP/2's limit, and behind streams they would
+ * wait forever. So that limit grows with the streams, and a stream is refused before it can take the last place.
+ */
+export class OpenStreams {
+  readonly #all: StreamBudget;
+  readonly #announce: (maxCalls: number) => void;
+  #count = 0;
+  #maxCalls: number;
+
+  /** @param announce sends a higher limit to the client */
+  constructor(all: StreamBudget, announce: (maxCalls: number) => void) {
+    this.#all = all;
+    this.#announce = announce;
+    this.#maxCalls = Math.min(all.maxConcurrent, maxCallsPerConnection);
+  }
+
+  /** The current limit for concurrent calls, including streams. */
+  get maxCalls(): number {
+    return this.#maxCalls;
+  }
+
+  /** Undefined if another stream may be opened. */
+  get refusal(): Status | undefined {
+    const { limits, maxConcurrent, count } = this.#all;
+    if (this.#count >= Math.min(limits.perConnection, Math.max(1, maxConcurrent - 1)))
+      return tooManyStreams(`this connection has ${this.#count}`);
+    if (count >= limits.perMember && this.#count >= limits.alwaysAllowed)
+      return tooManyStreams(`this member has ${count}, of which this connection has ${this.#count}`);
+    return undefined;
+  }
+
+  /** Counts the stream until it closes. */
+  add(stream: NodeJS.EventEmitter): void {
+    this.#change(1);
+    stream.once('close', () => this.#change(-1));
+    // In few steps, because Node closes a connection with more than ten unacknowledged SETTINGS frames.
+    const steps = Math.round(this.#count / maxCallsPerConnection);
+    const wanted = Math.min(this.#all.maxConcurrent, (1 + steps) * maxCallsPerConnection);
+    if (wanted <= this.#maxCalls) return;
+    this.#maxCalls = wanted;
+    this.#announce(wanted);
+  }
+
+  #change(by: number): void {
+    this.#count += by;
+    this.#all.count += by;
+  }
+}
+
+const tooManyStreams = (detail: string): Status => ({
+  code: grpcCodes.RESOURCE_EXHAUSTED,
+  text: `too many open streams: ${detail}`,
+});
