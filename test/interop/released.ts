@@ -7,7 +7,13 @@ import { promisify } from 'node:util';
 const run = promisify(execFile);
 
 /** The commits that count as released, oldest first. */
-const commits = { first: '18d1078', '0.1.0': 'c15eedb', '0.2.0': 'cdcf0903', '0.3.0': '20460992' } as const;
+const commits = {
+  first: '18d1078',
+  '0.1.0': 'c15eedb',
+  '0.2.0': 'cdcf0903',
+  '0.3.0': '20460992',
+  '0.4.0': 'a4c68e81',
+} as const;
 
 export type Release = keyof typeof commits;
 
