@@ -5,7 +5,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { begin, down } from '../clusters.js';
 import { say } from '../processes.js';
@@ -28,7 +27,6 @@ const { values: options } = parseArgs({
 
 const basePort = 24_400;
 const writers = 4;
-const maxFinalAttempts = 10;
 
 const startClients = (count: number, load: () => Promise<void>): Promise<unknown> =>
   Promise.all(Array.from({ length: count }, load));
@@ -48,19 +46,11 @@ async function runLoads(run: Run, writes: Writes, watchers: readonly Watcher[]):
   ]);
 }
 
-/** Unlike the steps of the loads, this check must get its responses. */
 async function checkFinalState(run: Run, writes: Writes, watchers: readonly Watcher[]): Promise<void> {
-  const check = async (): Promise<void> => {
-    const last = await currentRevision(run);
-    for (const channel of run.channels) await writes.list(channel);
-    for (const watcher of watchers) await watcher.follow(AbortSignal.timeout(callOptions.timeoutMs), last);
-    await compareHashes(run);
-  };
-  for (let attempt = 0; attempt < maxFinalAttempts; attempt++) {
-    if ((await run.attempt('final check', check)) === 'finished') return;
-    await delay(3000);
-  }
-  run.results.recordViolation('final check', 'a member does not respond, or a watch does not catch up');
+  const last = await currentRevision(run);
+  for (const channel of run.channels) await writes.list(channel);
+  for (const watcher of watchers) await watcher.follow(AbortSignal.timeout(callOptions.timeoutMs), last);
+  await compareHashes(run);
 }
 
 /** Returns the number of violations. */
@@ -72,7 +62,7 @@ async function endure(dir: string): Promise<number> {
     const watchers = run.channels.map((_, member) => new Watcher(run, member, first));
     const writes = new Writes(run);
     await runLoads(run, writes, watchers);
-    await checkFinalState(run, writes, watchers);
+    await run.insist('final check', () => checkFinalState(run, writes, watchers));
     return run.results.violations;
   } finally {
     run.end();

@@ -11,8 +11,6 @@ import type { Watcher } from './watches.js';
 
 const retainedRevisions = 1000;
 const downtimeMs = 3000;
-/** A channel fails calls at once until it reconnects, which it tries about once a second. */
-const reconnectMs = 3000;
 
 /** By position. The first member is never restarted, so that its memory shows leaks, both as leader and as follower. */
 const restarts = [
@@ -33,8 +31,7 @@ export async function maintain(run: Run, watchers: readonly Watcher[], periodMs:
       const role = restart.member === restart.leader ? 'leader' : 'follower';
       await run.attempt('compaction', () => compact(run, watchers));
       await run.attempt(`${restart.signal} of a ${role}`, () => restartMember(run, restart));
-      await run.pause(reconnectMs);
-      await run.attempt('hash comparison', () => compareHashes(run));
+      await run.insist('hash comparison', () => compareHashes(run));
     }
   }
 }

@@ -8,9 +8,14 @@ import { parseEndpoint } from '../../cluster/client/endpoint.js';
 import { ClusterError } from '../../cluster/errors.js';
 import type { Method } from '../../cluster/wire/method.js';
 import type { Cluster } from '../clusters.js';
+import { say } from '../processes.js';
 import { Results } from './results.js';
 
 export const callOptions = { timeoutMs: 10_000 };
+
+const maxAttempts = 20;
+/** A channel fails calls at once until it reconnects. */
+const retryMs = 3000;
 
 /** What all loads share: the connections, the results, and the end of the run. */
 export class Run {
@@ -68,6 +73,20 @@ export class Run {
       await this.attempt(name, step);
       await this.pause(began + randomInt(2 * periodMs) - performance.now());
     }
+  }
+
+  /** For a step that must get its responses: prints why an attempt failed, and counts the last one as a violation. */
+  async insist(name: string, step: () => Promise<void>): Promise<void> {
+    const reported = (): Promise<void> =>
+      step().catch((error: unknown) => {
+        if (error instanceof ClusterError) say(`${new Date().toISOString()} ${name} failed: ${error.message}`);
+        throw error;
+      });
+    for (let attempt = 0; attempt < maxAttempts; attempt++) {
+      if ((await this.attempt(name, reported)) === 'finished') return;
+      await delay(retryMs);
+    }
+    this.results.recordViolation(name, `failed ${maxAttempts} times in a row`);
   }
 
   /** A failed call is only counted. Any other error, such as a failed assertion, is a violation. */
