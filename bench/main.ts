@@ -27,13 +27,14 @@ import { conditions, writeTables } from './readme.js';
 import { measure, type Section, sectionOf } from './section.js';
 import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
+import { measureSustained } from './sustained.js';
 import { measureCrowd, measureDelivery } from './watching.js';
 
 const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
-    sections: { type: 'string', default: 'starts,crowd,delivery,serving,values,failover,neighbours' },
-    /** For `serving` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
+    sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
+    /** For `serving`, `sustained` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
@@ -41,8 +42,8 @@ const { values: options } = parseArgs({
     keys: { type: 'string', default: '1000000' },
     /** The amount of data in the sections `lists`, `joining` and `kubernetes`. */
     megabytes: { type: 'string', default: '500' },
-    /** For the section `kubernetes`. */
-    minutes: { type: 'string', default: '20' },
+    /** For the sections `sustained` (default 5) and `kubernetes` (default 20). */
+    minutes: { type: 'string' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
     /** Sections that start a cluster of each engine start only this one. */
@@ -54,6 +55,7 @@ const { values: options } = parseArgs({
 });
 
 const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
+const sustainedMinutes = Number(options.minutes ?? 5);
 const words = options.loads.split(',');
 const isChosen = (name: string): boolean => words.some((word) => name.startsWith(word));
 const chosenLoads = Object.keys(loads).filter(isChosen);
@@ -113,6 +115,10 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `Medians of ${rounds} rounds of ${seconds} s, each on fresh clusters`,
     async () => sectionOf(await measureLargePuts(beginFresh, rounds, seconds)),
   ],
+  sustained: [
+    `One run of ${sustainedMinutes} minutes each`,
+    () => measureSustained(beginFresh, isChosen, 60 * sustainedMinutes),
+  ],
   failover: [`Medians of ${rounds} rounds`, async () => measureFailover(await beginFresh(), rounds)],
   neighbours: [
     `One round of ${seconds} s each`,
@@ -131,7 +137,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   deletes: ['One run', async () => measureDeletes(await beginFresh())],
   kubernetes: [
     'One run',
-    async () => measureKubernetes(await beginFresh(), Number(options.megabytes), Number(options.minutes)),
+    async () => measureKubernetes(await beginFresh(), Number(options.megabytes), Number(options.minutes ?? 20)),
   ],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
@@ -142,7 +148,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
 };
 
-const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes 20] [--users 1000] [--engine included] [--write]
+const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes N] [--users 1000] [--engine included] [--write]
 loads: ${Object.keys(loads).join('; ')}
 `;
 

@@ -4,7 +4,7 @@ import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { project } from './clusters.js';
 
-// bench/README.md has a place for each section's newest tables, between two comments with the section's name.
+// bench/README.md has a place for each published section's newest tables, between two comments with the section's name.
 
 const file = join(project, 'bench', 'README.md');
 
@@ -14,11 +14,11 @@ export function conditions(): string {
   return `etcd ${etcd}, Node.js ${process.version.slice(1)}, ${cpus().length} processors (${cpus()[0]?.model}) shared by members and load program.`;
 }
 
-/** Replaces the tables of one section. @throws Error when the page has no place for it */
+/** Replaces the tables of one section, if the page has a place for it. */
 export function writeTables(section: string, tables: string): void {
   const page = readFileSync(file, 'utf8');
   const [begin, end] = [`<!-- ${section} -->`, `<!-- end of ${section} -->`];
   const [from, to] = [page.indexOf(begin), page.indexOf(end)];
-  if (from < 0 || to < from) throw new Error(`${file} has no place for the section ${section}`);
+  if (from < 0 || to < from) return;
   writeFileSync(file, `${page.slice(0, from + begin.length)}\n\n${tables}\n\n${page.slice(to)}`);
 }

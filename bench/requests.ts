@@ -8,6 +8,7 @@ const value = randomBytes(256);
 const largeValue = randomBytes(16 * 1024);
 const leaseSeconds = 600;
 const listLimit = 10_000;
+export const putsPerBatch = 100;
 
 const keyOf = (n: number): Buffer => Buffer.from(`bench/${String(n).padStart(14, '0')}`);
 /** Visits the keys 0 … keys-1 in a scattered order, as in real use. */
@@ -29,6 +30,7 @@ const requests = {
   list: (n, keys) => range({ ...from(keyOf((n * listLimit) % keys)), limit: listLimit }),
   count: () => range({ ...from(keyOf(0)), countOnly: true }),
   txn: (n, keys) => txn(scattered(n, keys)),
+  batch,
 } satisfies Readonly<Record<string, (n: number, keys: number) => Request>>;
 
 const from = (key: Buffer) => ({ key, rangeEnd: Buffer.from('bench0'), serializable: true });
@@ -39,6 +41,13 @@ function txn(key: Buffer): Request {
   const compare = { key, target: CompareTarget.VERSION, result: CompareResult.GREATER, version: -1 };
   const [success, failure] = [[{ requestPut: { key, value } }], [{ requestRange: { key } }]];
   return requestOf('KV/Txn', etcdserverpb.TxnRequest.encode({ compare: [compare], success, failure }));
+}
+
+function batch(n: number, keys: number): Request {
+  const success = Array.from({ length: putsPerBatch }, (_, at) => ({
+    requestPut: { key: scattered(n * putsPerBatch + at, keys), value },
+  }));
+  return requestOf('KV/Txn', etcdserverpb.TxnRequest.encode({ success }));
 }
 
 export type Work = keyof typeof requests | 'keepalive';

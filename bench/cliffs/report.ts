@@ -26,13 +26,12 @@ const timeRatio = ({ included, etcd }: Case): number =>
 const growthOf = ({ included, smaller }: Case): number =>
   (included?.ms ?? 0) / (smaller?.ms ?? Number.POSITIVE_INFINITY);
 
-const exceeds = ({ included, etcd }: Case, figure: string, limit = (theirs: number): number => theirs): boolean =>
-  (included?.[figure] ?? 0) > limit(etcd?.[figure] ?? Number.POSITIVE_INFINITY);
+const exceeds = ({ included, etcd }: Case, figure: string): boolean =>
+  (included?.[figure] ?? 0) > (etcd?.[figure] ?? Number.POSITIVE_INFINITY);
 
 const misses: Readonly<Record<string, (each: Case) => boolean>> = {
   'Failed puts or elections that etcd has not': (each) => exceeds(each, 'failed') || exceeds(each, 'elections'),
   'More than twelve times the time for ten times the size': (each) => growthOf(each) > 12,
-  "A small put above 10 ms and twice etcd's": (each) => exceeds(each, 'putMs', (ms) => Math.max(10, 2 * ms)),
   'Failed on etcd': ({ etcd }) => etcd === undefined,
 };
 

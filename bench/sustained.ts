@@ -1,0 +1,135 @@
+// Writers at the leader's limit for minutes, and whether the work that they create keeps up with them.
+import type { ClientHttp2Session } from 'node:http2';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { etcdserverpb } from '../cluster/wire/generated/messages.js';
+import { ask, converse, requestOf } from './client.js';
+import { type Cluster, runLoad } from './clusters.js';
+import { median } from './figures.js';
+import type { LoadResult } from './load.js';
+import { type Members, withMembers } from './probes.js';
+import { anonymousMegabytes, say, secondsOf } from './processes.js';
+import { putsPerBatch, range, type Work } from './requests.js';
+import { measure, type Round, type Section, sectionOf } from './section.js';
+
+interface Load {
+  readonly work: Work;
+  readonly clients: number;
+  readonly connections: number;
+  readonly changesPerRequest: number;
+}
+
+const loads: Readonly<Record<string, Load>> = {
+  'single puts': { work: 'put', clients: 1000, connections: 100, changesPerRequest: 1 },
+  'transactions of 100': { work: 'batch', clients: 32, connections: 4, changesPerRequest: putsPerBatch },
+};
+
+const keys = 10_000;
+const backlogChanges = 100_000;
+const compactionMs = 1000;
+const oneKey = { key: Buffer.from('bench/none') };
+const allKeys = { key: Buffer.from('bench/'), rangeEnd: Buffer.from('bench0') };
+const statusRequest = requestOf('Maintenance/Status', etcdserverpb.StatusRequest.encode({}));
+
+interface Sample {
+  readonly 'in use MB': number;
+  readonly 'follower ms': number;
+  readonly 'memory MB': number;
+}
+
+async function statusOf(session: ClientHttp2Session): Promise<{ revision: number; megabytes: number }> {
+  const { header, dbSizeInUse } = etcdserverpb.StatusResponse.decode(await ask(session, statusRequest));
+  return { revision: Number(header?.revision), megabytes: Number(dbSizeInUse) / 2 ** 20 };
+}
+
+/** Watches all written keys from a revision. Returns the seconds until the watch is current, or Infinity at `end`. */
+async function catchUp(session: ClientHttp2Session, from: number, end: number): Promise<number> {
+  const began = performance.now();
+  const createRequest = { startRevision: from, ...allKeys };
+  const { path, frame } = requestOf('Watch/Watch', etcdserverpb.WatchRequest.encode({ createRequest }));
+  let received = 0;
+  let failure: Error | undefined;
+  const onResponse = (message: Buffer): void => {
+    received = Number(etcdserverpb.WatchResponse.decode(message).events.at(-1)?.kv?.modRevision ?? received);
+  };
+  const stream = converse(session, path, onResponse, (error) => {
+    failure = error;
+  });
+  stream.write(frame);
+  try {
+    while (performance.now() < end) {
+      // Current means that it has what the member had one request ago.
+      const { revision } = await statusOf(session);
+      await Promise.all([statusOf(session), sleep(100)]);
+      if (failure !== undefined) throw failure;
+      if (received >= revision) return (performance.now() - began) / 1000;
+    }
+    return Number.POSITIVE_INFINITY;
+  } finally {
+    stream.destroy();
+  }
+}
+
+/** Compacts without waiting for the removal, as Kubernetes does, and samples all members after each compaction. */
+async function compactUntil(members: Members, end: number): Promise<readonly Sample[]> {
+  const [leader, follower] = members;
+  const samples: Sample[] = [];
+  while (performance.now() < end) {
+    const pause = sleep(compactionMs);
+    const { revision } = await statusOf(leader.session);
+    await ask(leader.session, requestOf('KV/Compact', etcdserverpb.CompactionRequest.encode({ revision })));
+    const statuses = await Promise.all(members.map(({ session }) => statusOf(session)));
+    samples.push({
+      'in use MB': Math.max(...statuses.map(({ megabytes }) => megabytes)),
+      'follower ms': 1000 * (await secondsOf(() => ask(follower.session, range(oneKey)))),
+      'memory MB': anonymousMegabytes(members.map(({ pid }) => pid)),
+    });
+    await pause;
+  }
+  return samples;
+}
+
+/** The median of each figure in the second and in the last quarter: they are about equal if it levels off. */
+function levelsOf(samples: readonly Sample[]): Round {
+  const quarter = (n: number): readonly Sample[] =>
+    samples.slice(Math.floor(((n - 1) * samples.length) / 4), Math.floor((n * samples.length) / 4));
+  const levels: Record<string, number> = {};
+  for (const figure of ['in use MB', 'follower ms', 'memory MB'] as const) {
+    const medians = [1, 2, 3, 4].map((n) => median(quarter(n).map((sample) => sample[figure])));
+    say(`${figure} by quarter: ${medians.map(Math.round).join(', ')}`);
+    for (const n of [2, 4]) levels[`${figure}, Q${n}`] = medians[n - 1] ?? Number.NaN;
+  }
+  return levels;
+}
+
+/** The watch comes first, because a compaction would cancel it. It gets at most half of the time. */
+async function observe(members: Members, { changesPerRequest }: Load, seconds: number): Promise<Round> {
+  const [{ session }] = members;
+  const end = performance.now() + seconds * 1000;
+  const watchEnd = end - (seconds * 1000) / 2;
+  const { revision: first } = await statusOf(session);
+  const backlog = async (): Promise<number> => ((await statusOf(session)).revision - first) * changesPerRequest;
+  while ((await backlog()) < backlogChanges && performance.now() < watchEnd) await sleep(100);
+  const caughtUp = await catchUp(session, first + 1, watchEnd);
+  return { 'watch catches up, s': caughtUp, ...levelsOf(await compactUntil(members, end)) };
+}
+
+const sustain = (cluster: Cluster, load: Load, seconds: number): Promise<Round> =>
+  withMembers(cluster, async (members) => {
+    const access = { ...cluster.access, endpoints: [members[0].endpoint] };
+    const [written, observed] = await Promise.all([
+      runLoad<LoadResult>({ kind: 'requests', ...load, ...access, keys, seconds }),
+      observe(members, load, seconds),
+    ]);
+    return { 'changes/s': (written.requests * load.changesPerRequest) / written.seconds, ...observed };
+  });
+
+export async function measureSustained(
+  begin: () => Promise<readonly Cluster[]>,
+  isChosen: (load: string) => boolean,
+  seconds: number,
+): Promise<Section> {
+  const measured = {};
+  for (const [name, load] of Object.entries(loads).filter(([name]) => isChosen(name)))
+    Object.assign(measured, await measure(begin, 1, { [name]: (cluster) => sustain(cluster, load, seconds) }));
+  return sectionOf(measured);
+}
