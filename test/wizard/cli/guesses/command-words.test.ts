@@ -5,8 +5,10 @@ import { commands } from '../../../../wizard/cli/commands/catalogue.js';
 import { isKnown, splitLine } from '../../../../wizard/cli/guesses/line.js';
 import { nouns } from '../../../../wizard/cli/guesses/synonyms.js';
 import { translate } from '../../../../wizard/cli/guesses/translate.js';
+import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
-import { runHere } from '../commands/quorate.js';
+import { main, runHere } from '../commands/quorate.js';
+import { openPane } from '../commands/tmux.js';
 
 const translated = (typed: string) => translate(splitLine(typed.split(' ')));
 
@@ -77,4 +79,19 @@ test("after a command's own name, a script gets a warning, and common names get 
   const common = await runHere(['user', 'create', 'backup', '--read', '/a/', '--dir', dir]);
   t.notRegex(common.stderr, /subcommand/);
   t.true(existsSync(join(dir, 'users/backup/backup.crt')), common.stderr);
+});
+
+judge('tmux').test('at a terminal, a subcommand is used as an argument only after a confirmation', async (t) => {
+  const folder = temporaryFolder(t);
+  await runHere(['init', '127.0.0.1', '--files-only', '--yes', '--dir', join(folder, 'quorate')]);
+  for (const [key, code] of [
+    ['Enter', 2],
+    ['y', 0],
+  ] as const) {
+    const pane = openPane(t, `env -C ${folder} ${process.execPath} ${main} monitoring status`);
+    await pane.shows(/monitoring has no subcommand "status"\. Use it as an argument\?/);
+    pane.press(...new Set([key, 'Enter']));
+    await pane.shows(new RegExp(`ended with ${code}`));
+    t.is(existsSync(join(folder, 'status')), code === 0);
+  }
 });
