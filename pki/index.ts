@@ -116,7 +116,7 @@ export {
 export { authorityPublicKey } from './token/key.js';
 export { isTokenUri, tokenUriProblems } from './token/uri.js';
 export { canSignAuthorities } from './verify/chain.js';
-export type { CertificateExpectations, CertificateUse } from './verify/content.js';
+export { authorityUsageFindings, type CertificateExpectations, type CertificateUse } from './verify/content.js';
 export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.js';
 export { type Finding, type FindingCode, findingImpacts } from './verify/finding.js';
 export {
@@ -126,7 +126,7 @@ export {
   readCertificate,
   servedChainFindings,
 } from './verify/inspect.js';
-export { Inventory, type InventoryFile } from './verify/inventory.js';
+export { type IgnoredFile, Inventory, type InventoryFile } from './verify/inventory.js';
 export {
   inspectCrl,
   type LedgerLookup,

@@ -38,11 +38,16 @@ export function chainFindings(options: ChainOptions): Finding[] {
   const leaf = leafOf(served);
   const rest = served.filter((each) => each !== leaf);
   const chain = buildChain(leaf, rest, trusted);
-  if (chain === undefined) return [...orderFindings(options, leaf, []), chainProblem(leaf, options)];
+  if (chain === undefined) {
+    // Go accepts a certificate that is itself in the CA file.
+    const isPinned = trusted.some(({ fingerprint }) => fingerprint === leaf.fingerprint);
+    return [...orderFindings(options, leaf, []), ...(isPinned ? [] : [chainProblem(leaf, options)])];
+  }
   const above = [...chain.intermediates, chain.authority];
   const findings = [
     ...orderFindings(options, leaf, chain.intermediates),
-    ...surplusFindings(options, leaf, chain.intermediates),
+    // Other clients may trust only the root of an issuing CA.
+    ...surplusFindings(options, leaf, isSignedBy(chain.authority, chain.authority) ? chain.intermediates : above),
     ...lengthFindings(above, path),
     ...constraintFindings(above, leaf, path),
   ];

@@ -110,6 +110,35 @@ export function issuerUsageFindings(
 const signs = (fields: CertificateFields): boolean =>
   tryParseDer(() => keyUsages(fields)?.includes('digitalSignature') ?? true) ?? false;
 
+/** Whether clients compare its names with an address. Without extended key usages, it is valid for every purpose. */
+function isDialled({ extendedUsages }: Certificate, { use, names }: CertificateExpectations): boolean {
+  if (extendedUsages.length > 0) return extendedUsages.includes('serverAuth');
+  if (use === 'server' || use === 'client') return use === 'server';
+  // A peer with an empty list of expected names has no https:// address.
+  return names === undefined ? use === 'peer' : names.length > 0;
+}
+
+/** Without both key identifiers, OpenSSL tells a certificate from its issuer only by the name and the type of the key. */
+export function subjectFindings(leaf: Certificate, path: string, issuers: () => readonly Certificate[]): Finding[] {
+  const fields = leaf.commonName === leaf.issuer ? tryParseDer(() => certificateFieldsOf(leaf)) : undefined;
+  if (fields === undefined || !fields.subject.equals(fields.issuer)) return [];
+  if (findExtension(fields, 'subjectKeyIdentifier') && findExtension(fields, 'authorityKeyIdentifier')) return [];
+  const [issuer] = issuers();
+  if (issuer === undefined || isSignedBy(leaf, leaf)) return [];
+  if (publicKeyOf(issuer)?.asymmetricKeyType !== publicKeyOf(leaf)?.asymmetricKeyType) return [];
+  const message = 'it has the same subject as its CA, and no key identifiers';
+  return [warningFinding(path, 'same-subject', message, `${again} with another common name`)];
+}
+
+/** RFC 5280 4.2.1.3 requires a key usage in CAs. Go and, by default, OpenSSL accept one without. */
+export function authorityUsageFindings(authority: Certificate, path: string): Finding[] {
+  const fields = tryParseDer(() => certificateFieldsOf(authority));
+  if (!authority.isAuthority || fields === undefined || findExtension(fields, 'keyUsage') !== undefined) return [];
+  const message = `${authority.commonName} has no key usage`;
+  const hint = "issue the CA's certificate again with the same key, and the key usages keyCertSign and cRLSign";
+  return [{ code: 'authority-without-usage', severity: 'info', message, hint, path }];
+}
+
 /** Checks the common name and the subject alternative names. */
 export function nameFindings(
   leaf: Certificate,
@@ -124,8 +153,7 @@ export function nameFindings(
     const message = `its common name is ${JSON.stringify(leaf.commonName)}, not ${JSON.stringify(commonName)}`;
     findings.push(errorFinding(path, 'wrong-name', message, again));
   }
-  const dialled = leaf.extendedUsages.includes('serverAuth');
-  if (dialled && has.length + leaf.otherNames.length === 0) {
+  if (isDialled(leaf, expected) && has.length + leaf.otherNames.length === 0) {
     const hint = 'issue it again with the host names and addresses that clients connect to';
     findings.push(errorFinding(path, 'no-names', 'it has no subject alternative names', hint));
     return findings;

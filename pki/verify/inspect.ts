@@ -3,14 +3,16 @@
 import type { KeyPairPaths } from '../bundles/key-pair.js';
 import { PkiError } from '../errors.js';
 import { readText } from '../files/read-files.js';
-import { readCertificates } from '../x509/bundle.js';
+import { buildChain, readCertificates } from '../x509/bundle.js';
 import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.js';
 import { type ChainOptions, chainFindings, leafOf } from './chain.js';
 import {
+  authorityUsageFindings,
   type CertificateExpectations,
   issuerUsageFindings,
   nameFindings,
   strengthFindings,
+  subjectFindings,
   usageFindings,
 } from './content.js';
 import { dateFindings, daysLeft } from './dates.js';
@@ -63,7 +65,12 @@ export function servedChainFindings(
 ): Finding[] {
   const { served, path, trusted, now } = chain;
   const leaf = leafOf(served);
-  const issuers = () => issuersOf(leaf, [...served, ...(trusted ?? [])]) ?? [];
+  const issuers = (): readonly Certificate[] => {
+    const toRoot = issuersOf(leaf, [...served, ...(trusted ?? [])]);
+    // Any trusted CA is an anchor, even without its root.
+    const toAnchor = toRoot === undefined ? buildChain(leaf, served, trusted ?? []) : undefined;
+    return toRoot ?? (toAnchor === undefined ? [] : [...toAnchor.intermediates, toAnchor.authority]);
+  };
   // Finding the issuers verifies signatures, which is slow for thousands of certificates.
   const hasRestrictedCa = [...served, ...(trusted ?? [])].some(
     (each) => each.isAuthority && each.extendedUsages.length === 1,
@@ -79,6 +86,7 @@ export function servedChainFindings(
     ...usageFindings(leaf, path, expected.use),
     ...(hasRestrictedCa ? issuerUsageFindings(issuers(), path, expected.use) : []),
     ...(expected.use === 'authority' ? [] : nameFindings(leaf, path, expected, issuers)),
+    ...(leaf.isAuthority || expected.use === 'client' ? [] : subjectFindings(leaf, path, issuers)),
     ...served.flatMap((each) => strengthFindings(each, path)),
   ];
 }
@@ -102,7 +110,8 @@ export async function inspectAuthority(ca: string, keys: readonly string[], now:
   if (trusted.length > 0) findings.push(...(await writableFindings(ca)));
   for (const key of keys) findings.push(...(await keyPermissionFindings(key)));
   const [first] = trusted;
-  return findings.length > 0 || first === undefined ? findings : [validCertificateFinding(first, ca, now)];
+  if (findings.length === 0 && first !== undefined) findings.push(validCertificateFinding(first, ca, now));
+  return [...findings, ...trusted.flatMap((each) => authorityUsageFindings(each, ca))];
 }
 
 // Checks a certificate and its key before a program starts with them.

@@ -26,6 +26,17 @@ export interface InventoryFile {
   readonly error?: PkiError;
 }
 
+/** A file in a folder that is not among an inventory's files. */
+export interface IgnoredFile {
+  readonly path: string;
+  readonly why: string;
+}
+
+interface FolderContents {
+  readonly files: InventoryFile[];
+  readonly ignored: IgnoredFile[];
+}
+
 const maxFileBytes = 64 * 1024 * 1024;
 const maxFiles = 20_000;
 /** When scanning a folder, files with other names are read only if small, and reported only if recognised. */
@@ -69,25 +80,38 @@ async function readFile(path: string): Promise<InventoryFile> {
   }
 }
 
-async function readFolder(folder: string, recursive: boolean): Promise<InventoryFile[]> {
+/** Undefined for a folder. */
+async function readEntry(path: string): Promise<InventoryFile | IgnoredFile | undefined> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) return { path, why: 'a broken link, or permission denied' };
+  if (found.isDirectory()) return undefined;
+  if (!found.isFile()) return { path, why: 'not a regular file' };
+  if (!usualName.test(path) && found.size > maxOtherFileBytes) return { path, why: 'larger than 1 MiB' };
+  const file = await readFile(path);
+  if (file.kind !== 'unreadable' || (usualName.test(path) && !/key\.(pem|der)$/.test(path))) return file;
+  const isDenied = file.error?.code === 'permission-denied';
+  return { path, why: isDenied ? 'permission denied' : 'not a certificate, key or revocation list' };
+}
+
+async function readFolder(folder: string, recursive: boolean): Promise<FolderContents> {
   const names = await withFileErrors('read', folder, () => readdir(folder, { recursive }));
   if (names.length > maxFiles)
     throw new PkiError('file-failed', `${folder} has more than ${maxFiles} files`, {
       path: folder,
       hint: 'name a folder inside it',
     });
-  const files: InventoryFile[] = [];
+  const contents: FolderContents = { files: [], ignored: [] };
   // Kubernetes keeps the originals of a mounted Secret in folders that begin with two dots.
   for (const path of names
     .filter((name) => !/(^|\/)\.\./.test(name))
     .sort()
     .map((name) => join(folder, name))) {
-    const found = await stat(path).catch(() => undefined);
-    if (!found?.isFile() || (!usualName.test(path) && found.size > maxOtherFileBytes)) continue;
-    const file = await readFile(path);
-    if (file.kind !== 'unreadable' || (usualName.test(path) && !/key\.(pem|der)$/.test(path))) files.push(file);
+    const entry = await readEntry(path);
+    if (entry === undefined) continue;
+    if ('why' in entry) contents.ignored.push(entry);
+    else contents.files.push(entry);
   }
-  return files;
+  return contents;
 }
 
 /** Prefers the same folder, and then the longest common path and name. */
@@ -101,27 +125,39 @@ function nearestTo(path: string, files: readonly InventoryFile[]): InventoryFile
 export class Inventory {
   /** The files given as arguments, or found in a given folder. */
   readonly files: readonly InventoryFile[];
+  /** The other files in the given folders. */
+  readonly ignored: readonly IgnoredFile[];
   /** `files`, plus the other files in the folder of a given file. */
   readonly #candidates: readonly InventoryFile[];
 
-  private constructor(files: readonly InventoryFile[], neighbours: readonly InventoryFile[]) {
+  private constructor({ files, ignored }: FolderContents, neighbours: readonly InventoryFile[]) {
     this.files = files;
+    this.ignored = ignored;
     this.#candidates = [...files, ...neighbours];
   }
 
   /** Searches folders recursively. A file that can't be read is listed with its error. @throws PkiError for a folder */
   static async scan(paths: readonly string[]): Promise<Inventory> {
     const files: InventoryFile[] = [];
+    const ignored: IgnoredFile[] = [];
     const parents = new Set<string>();
     for (const path of paths.map((each) => resolve(each))) {
-      if (await isFolder(path)) files.push(...(await readFolder(path, true)));
-      else {
+      if (await isFolder(path)) {
+        const contents = await readFolder(path, true);
+        files.push(...contents.files);
+        ignored.push(...contents.ignored);
+      } else {
         files.push(await readFile(path));
         parents.add(dirname(path));
       }
     }
-    const neighbours = await Promise.all([...parents].map((folder) => readFolder(folder, false).catch(() => [])));
-    return new Inventory(files, neighbours.flat());
+    const neighbours = await Promise.all(
+      [...parents].map((folder) => readFolder(folder, false).catch(() => undefined)),
+    );
+    return new Inventory(
+      { files, ignored },
+      neighbours.flatMap((each) => each?.files ?? []),
+    );
   }
 
   /** The file with the private key of a certificate. */

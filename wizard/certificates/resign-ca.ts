@@ -16,3 +16,6 @@ function signAgainLine({ certificate, key = 'CA-KEY' }: RootCaPaths, options: st
 }
 
 export const extendCaLine = (ca: RootCaPaths, out: string): string => signAgainLine(ca, `-days ${extensionDays}`, out);
+
+export const addKeyUsageLine = (ca: RootCaPaths, out: string): string =>
+  `echo keyUsage=critical,keyCertSign,cRLSign | ${signAgainLine(ca, '-preserve_dates -extfile /dev/stdin', out)}`;

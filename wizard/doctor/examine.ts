@@ -1,15 +1,17 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { type ClientFilePaths, type Finding, inspectCertificate, type LedgerLookup, PkiError, pathExists } from '#pki';
+import { type ClientFilePaths, inspectCertificate, type LedgerLookup, PkiError, pathExists } from '#pki';
 import { observeAccess } from '../access/dir-site.js';
 import { readAccess } from '../access/live.js';
 import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
 import { memberTlsEndpoints, parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import { endpointText } from '../certificates/verify/live.js';
+import type { VerificationResult } from '../certificates/verify/verify.js';
 import { verifyDir, withOptionalLedger } from '../certificates/verify/whole.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import type { SkippedCheck } from '../errors/skipped.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { mapConcurrent } from '../execution/concurrent.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
@@ -21,6 +23,8 @@ import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import type { Session } from '../workspace/session.js';
 import { accessDriftFindings, authFindings, userCertificateFindings } from './access.js';
+import { caFileFindings } from './ca-file.js';
+import { isOfOtherCa, withOneErrorPerCause } from './connection.js';
 import { validityFindings } from './expiry.js';
 import {
   checkDiskSpace,
@@ -37,12 +41,21 @@ import {
   dedupeAndSortFindings,
   doctorErrorFinding,
   doctorInfoFinding,
+  doctorSkippedFinding,
   doctorWarningFinding,
   toDoctorFindings,
 } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
-import { hashFindings, measureStatuses, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
-import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
+import {
+  hashFindings,
+  measureStatuses,
+  membershipFindings,
+  statusFailureFinding,
+  statusFindings,
+  uncontactedMemberFindings,
+} from './members.js';
+import { diskFindings, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.js';
+import { withIntendedRevocations } from './revoked.js';
 import { servedFindings } from './served.js';
 import { unneededCertificateFindings } from './unneeded.js';
 
@@ -64,7 +77,8 @@ interface Foreign {
 export async function examineManagedCluster(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
   const { dir, now } = around;
   if (await needsCaImport(plan, dir)) return examineWithoutCa(plan, around);
-  if (!(await pathExists(join(dir, pkiFolder)))) return [];
+  if (!(await pathExists(join(dir, pkiFolder))))
+    return [doctorSkippedFinding(dir, 'certificates, this machine and the members', 'it has no CA yet')];
   const found = await asFarAsReadable(() => inspectOwn(plan, around));
   const host = await Promise.all([
     portFindings(plan, dir),
@@ -92,6 +106,7 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
       ),
     ),
     writablePathFindings(dir),
+    checkDiskSpace(dir),
     upkeepFindings(plan, dir, now()),
     futureBackupFindings(plan, dir, now()),
   ]);
@@ -105,11 +120,12 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
 function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]> {
   const { dir, now } = around;
   const notes: DoctorFinding[] = [];
-  const note = (text: string): void =>
-    void notes.push(doctorInfoFinding('ledger-unread', dir, text.replace(/^note: /, '')));
+  const note = ({ why }: SkippedCheck): void => void notes.push(doctorInfoFinding('ledger-unread', dir, why));
   return withOptionalLedger(dir, note, async (register) => {
     const files = verifyDir(plan, register, { dir, now: now() });
-    const down = (await isStopped(plan, dir)) || !(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)));
+    const obstacle = await findLiveObstacle(plan, dir);
+    const down = obstacle !== undefined;
+    if (down) notes.push(doctorSkippedFinding('the members', 'TLS, status and data', obstacle));
     const served = down ? [] : servedOf(plan, around, register);
     const ofAccess: OfAccess = (client, signal) =>
       asFarAsReadable(async () => {
@@ -121,8 +137,14 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
       });
     const live = down ? [] : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
-    return [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive, ...notes];
+    const found = [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive, ...notes];
+    return withIntendedRevocations(found, plan, dir, register);
   });
+}
+
+async function findLiveObstacle(plan: Plan, dir: string): Promise<string | undefined> {
+  if (await isStopped(plan, dir)) return 'they are stopped';
+  return (await pathExists(join(dir, kitFiles(rootUserAndRole).certificate))) ? undefined : 'root has no certificate';
 }
 
 /** Checks the certificates that members serve. Adopted members have certificates that are not in the plan. */
@@ -139,7 +161,6 @@ async function servedOf(
     verifyServedCertificates(endpointsOf(false), { ...around, plan, register }),
     verifyServedCertificates(endpointsOf(true), { ...around, plan: undefined, register: undefined }),
   ]);
-  // Members may use a separate peer CA, as in k3s.
   const isPeerPort = (where: string): boolean =>
     plan.members.some(({ host, peerPort: port }) => endpointText({ host, port }) === where);
   const results = [
@@ -147,14 +168,21 @@ async function servedOf(
     // The peer port of a single member is unused.
     ...others
       .filter(({ where }) => plan.members.length > 1 || !isPeerPort(where))
-      .map((each) =>
-        isPeerPort(each.where) ? { ...each, findings: each.findings.filter((finding) => !isOfOtherCa(finding)) } : each,
-      ),
+      .map((each) => (isPeerPort(each.where) ? withoutPeerChain(each) : each)),
   ];
   return servedFindings(results, plan.members, await driver.isManaged(around.dir));
 }
 
-const isOfOtherCa = ({ code }: Finding): boolean => code === 'wrong-authority' || code === 'chain-incomplete';
+/** Members may use a separate peer CA, as in k3s. */
+function withoutPeerChain(result: VerificationResult): VerificationResult {
+  const { where, findings, skipped = [] } = result;
+  if (!findings.some(isOfOtherCa)) return result;
+  return {
+    ...result,
+    findings: findings.filter((each) => !isOfOtherCa(each)),
+    skipped: [...skipped, { where, check: 'its chain', why: 'DIR does not have the CA of the peers' }],
+  };
+}
 
 async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const runtime = runtimeFor(plan);
@@ -206,26 +234,26 @@ export async function examineUnmanagedCluster(
   );
   const [ofServed, ofLive, ofClient] = await Promise.all([served, live, clientFindings(paths, around.now())]);
   const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
+  const isTlsPort = (url: string): boolean =>
+    ofLive.some(({ code, where }) => code === 'handshake-failed' && where === url);
   return dedupeAndSortFindings([
-    ...plain.map(withoutTls),
+    ...plain.filter((url) => !isTlsPort(url)).map(withoutTls),
     ...unchecked,
-    ...ofClient,
-    ...toDoctorFindings(ofServed),
-    ...ofLive,
+    ...withOneErrorPerCause({ ofServers: toDoctorFindings(ofServed), ofClient, ofRequests: ofLive }),
+    ...(caPath === undefined ? [] : await caFileFindings(caPath)),
   ]);
 }
 
 /** Checks the client certificate, which may be the reason why members reject the connection. */
 async function clientFindings({ certificate, key, ca }: ClientFilePaths, now: Date): Promise<DoctorFinding[]> {
-  if (certificate === undefined || ca === undefined) return [];
+  if (certificate === undefined) return [];
   const findings = await inspectCertificate({ certificate, key, ca, use: 'client', now });
-  // Members may trust another CA for clients than the one that signed their own certificates.
-  const rated = findings.map((each) => (isOfOtherCa(each) ? { ...each, severity: 'warning' as const } : each));
-  return toDoctorFindings([{ title: 'your client certificate', where: certificate, findings: rated }]);
+  const skipped = ca === undefined ? [{ where: certificate, check: 'its chain', why: 'no --cacert' }] : [];
+  return toDoctorFindings([{ title: 'your client certificate', where: certificate, findings, skipped }]);
 }
 
 const notChecked = (endpoint: string): DoctorFinding =>
-  doctorInfoFinding('certificates-unseen', endpoint, 'certificates were not checked');
+  doctorInfoFinding('certificates-unseen', endpoint, 'no CA certificate was given');
 
 const withoutTls = (endpoint: string): DoctorFinding =>
   doctorErrorFinding('without-tls', endpoint, 'connection without TLS');
@@ -243,15 +271,28 @@ async function examineLive(
     const { responses: seen, failures } = await measureStatuses(client, late);
     around.signal.throwIfAborted();
     // For members of a plan the TLS checks report this.
+    const failed = plan === undefined ? failures.map(statusFailureFinding) : [];
     const found = [
-      ...(plan === undefined ? failures.map(statusFailureFinding) : []),
+      ...failed,
+      ...failures.map(({ endpoint }) =>
+        doctorSkippedFinding(endpoint, 'status, data and metrics', 'the status request failed'),
+      ),
       ...statusFindings(seen),
       ...(plan === undefined ? [] : versionFindings(plan, seen)),
     ];
+    // Further requests would fail for the same reason.
+    if (failed.filter(({ severity }) => severity === 'error').length === client.endpoints.length)
+      return {
+        seen,
+        found: [...found, doctorSkippedFinding('the cluster', 'members, users and roles', 'no connection')],
+      };
     const members = asFarAsAllowed(around.signal, late, async () => {
       const usesTls = tls.ca !== undefined || tls.cert !== undefined;
       const listed = await client.memberList({ signal: late });
-      return membershipFindings(listed, seen, plan, usesTls, client.endpoints.length);
+      return [
+        ...membershipFindings(listed, seen, plan, usesTls, client.endpoints.length),
+        ...uncontactedMemberFindings(listed, seen, client.endpoints),
+      ];
     });
     const access = asFarAsAllowed(around.signal, late, async () => {
       const { enabled } = await client.auth.status({ signal: late });
@@ -268,7 +309,11 @@ async function examineLive(
     const metrics = await scrapeMetrics(each.endpoint, tls, around.signal);
     return metrics === undefined
       ? [withoutMetrics(each.endpoint)]
-      : [...diskFindings(each.endpoint, metrics), ...quotaFindings(each, metrics)];
+      : [
+          ...diskFindings(each.endpoint, metrics),
+          ...quotaFindings(each, metrics),
+          ...missingMetricFindings(each.endpoint, metrics),
+        ];
   });
   return [...found, ...hashes, ...figures.flat()].map((each) =>
     plan === undefined ? each : withStartHint(each, plan),

@@ -13,6 +13,7 @@ import { unitFolder } from '../runtime/host-layout.js';
 import { probeMemberPorts, probePort } from '../runtime/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { futureBackupHint, futureDatedBackups } from '../store/backup-files.js';
+import { isReadDenied } from '../system/file-access.js';
 import { ignoredModes, ignoresModes } from '../system/file-modes.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
 import { readMemberPid } from '../workspace/pid-files.js';
@@ -23,6 +24,7 @@ import {
   type DoctorFinding,
   doctorErrorFinding,
   doctorInfoFinding,
+  doctorSkippedFinding,
   doctorWarningFinding,
 } from './finding.js';
 
@@ -75,7 +77,7 @@ const roomBytesMin = 512 * 1024 * 1024;
 
 export async function checkDiskSpace(dir: string): Promise<DoctorFinding[]> {
   const found = await statfs(dir).catch(() => undefined);
-  if (found === undefined) return [];
+  if (found === undefined) return [doctorSkippedFinding(dir, 'free disk space', 'its file system does not report it')];
   const left = found.bavail * found.bsize;
   if (left > roomBytesMin && found.bavail > roomMin * found.blocks) return [];
   return [doctorWarningFinding('disk-low', dir, `only ${Math.round(left / 1024 / 1024)} MB of disk space left`)];
@@ -84,6 +86,8 @@ export async function checkDiskSpace(dir: string): Promise<DoctorFinding[]> {
 /** Compares the member's systemd unit on this host with the plan. */
 export async function systemdUnitFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const installed = `${unitFolder}/${serviceName(plan.cluster)}.service`;
+  if (isReadDenied(installed))
+    return [doctorSkippedFinding(installed, 'comparison with the plan', 'permission denied')];
   const text = await readFile(installed, 'utf8').catch(() => undefined);
   if (text === undefined) return [];
   const units = plan.members
@@ -103,6 +107,14 @@ export async function staleCaFindings(plan: Plan, dir: string): Promise<DoctorFi
     const started = pid === undefined ? undefined : startTimeOf(pid);
     const path = runtimeFor(plan).layout.settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
     const changed = (await stat(path).catch(() => undefined))?.mtime;
+    if (pid !== undefined && (started === undefined || changed === undefined))
+      return [
+        doctorSkippedFinding(
+          member.name,
+          'whether it has read its current CA file',
+          'its start time or that file is unreadable',
+        ),
+      ];
     if (started === undefined || changed === undefined || changed <= started) return [];
     const hint = `${command('up')} restarts one member at a time`;
     return [doctorWarningFinding('authority-unread', member.name, `started before ${path} changed`, hint)];

@@ -2,6 +2,7 @@ import { findingImpacts } from '#pki';
 import type { VerificationResult } from '../certificates/verify/verify.js';
 import type { Finding } from '../errors/finding.js';
 import { type Hint, type NextStep, renderHint } from '../errors/hints.js';
+import type { SkippedCheck } from '../errors/skipped.js';
 
 /** A problem or a note. */
 export interface DoctorFinding extends Finding {
@@ -15,6 +16,8 @@ export interface DoctorFinding extends Finding {
   readonly fixedByApply?: true;
   /** Set for a warning that does not affect the exit code. */
   readonly advisory?: true;
+  /** Set for the code `not-checked`. */
+  readonly skipped?: Pick<SkippedCheck, 'check' | 'why'>;
 }
 
 /** The next step for an edit of the plan that is not in effect. */
@@ -51,6 +54,12 @@ export const doctorAdvisoryFinding: typeof doctorWarningFinding = (...args) => (
   advisory: true,
 });
 
+/** Every check that does not run says so with this, unless `skipped.ts` derives it from another finding. */
+export const doctorSkippedFinding = (where: string, check: string, why: string, hint?: Hint): DoctorFinding => ({
+  ...doctorInfoFinding('not-checked', where, `${check} (${why})`, hint),
+  skipped: { check, why },
+});
+
 export const explainFinding = ({ code }: DoctorFinding): string => doctorExplanations[code];
 
 export const findingJson = ({ hint, command, ...found }: DoctorFinding): object => ({
@@ -62,8 +71,8 @@ export const findingJson = ({ hint, command, ...found }: DoctorFinding): object 
 
 /** The problems that `cert verify` found. */
 export const toDoctorFindings = (verified: readonly VerificationResult[]): DoctorFinding[] =>
-  verified.flatMap(({ title, findings }) =>
-    findings
+  verified.flatMap(({ title, findings, skipped = [] }) => [
+    ...findings
       .filter(({ code }) => code !== 'valid')
       .map(({ code, severity, message, path, next, hint, command }) => ({
         code,
@@ -72,8 +81,11 @@ export const toDoctorFindings = (verified: readonly VerificationResult[]): Docto
         what: `${title}: ${message}`,
         ...((next ?? hint) !== undefined && { hint: next ?? hint }),
         ...(command && { command }),
+        // etcd and etcdctl work with such a certificate.
+        ...(code === 'same-subject' && { advisory: true as const }),
       })),
-  );
+    ...skipped.map(({ where, check, why, next }) => doctorSkippedFinding(where, check, why, next)),
+  ]);
 
 const ranks = { error: 0, warning: 1, info: 2 } as const;
 
@@ -111,6 +123,10 @@ export const severityLabels = { error: 'error', warning: 'warning', info: 'note'
 /** Why each problem matters. Those of certificates are in #pki. */
 const ownReasons = {
   unreachable: "the member is down, or this machine can't connect to it",
+  'handshake-failed': 'the port is open, but the TLS settings of client and member do not match',
+  'not-checked': 'a problem there would go unnoticed',
+  'separate-ca':
+    "clients need that CA as --cacert; etcd's JSON gateway only works if --trusted-ca-file contains it too",
   'store-unreachable': 'members, users and roles were not checked',
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',

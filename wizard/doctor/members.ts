@@ -7,7 +7,13 @@ import { quorumSize } from '../plan/plan.js';
 import type { StatusResults } from '../store/maintenance.js';
 import { requestStatuses } from '../store/maintenance.js';
 import { quoteValue } from '../text/shown.js';
-import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
+import {
+  type DoctorFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorSkippedFinding,
+  doctorWarningFinding,
+} from './finding.js';
 
 // Checks the status of members and the member list.
 
@@ -34,10 +40,33 @@ export async function measureStatuses(client: EtcdClient, signal: AbortSignal): 
 }
 
 /** A rejected request proves that the member is reachable: since etcd 3.5 the status needs a user, or the role root. */
-export const statusFailureFinding = ({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding =>
-  cause instanceof ClusterError && isAuthError(cause)
-    ? doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause))
-    : doctorErrorFinding('unreachable', endpoint, reasonOf(cause));
+export function statusFailureFinding({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding {
+  if (cause instanceof ClusterError && isAuthError(cause))
+    return doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause));
+  if (cause instanceof ClusterError && /^TLS:|HTTP\/2$/.test(String(cause.details.reason))) {
+    const hint = cause.hint ?? "check --cacert, --cert and --key; the reason is in the member's log";
+    return doctorErrorFinding('handshake-failed', endpoint, String(cause.details.reason), hint);
+  }
+  return doctorErrorFinding('unreachable', endpoint, reasonOf(cause));
+}
+
+/** Names the members of the cluster that `otherEndpoints` left out. */
+export function uncontactedMemberFindings(
+  members: readonly MemberInfo[],
+  seen: readonly MemberStatusResponse[],
+  endpoints: readonly string[],
+): DoctorFinding[] {
+  const responding = new Set(seen.map(({ status }) => status.header.memberId));
+  const hint = 'add its address to --endpoints';
+  return members
+    .filter(
+      ({ id, name, clientUrls }) =>
+        name !== '' && !responding.has(id) && !clientUrls.some((url) => endpoints.includes(url)),
+    )
+    .map(({ name }) =>
+      doctorSkippedFinding(name, 'certificate, status and data', 'not reached at an advertised URL', hint),
+    );
+}
 
 /** The advertised URLs of members that the client's endpoints don't include; none if the member list is not available. */
 export async function otherEndpoints(
@@ -221,9 +250,24 @@ export async function hashFindings(
     hashes.filter(({ compactRevision }) => compactRevision === compacted),
   );
   const unequal = alike.find((group) => new Set(group.map(({ hash }) => hash)).size > 1);
-  if (unequal === undefined) return [];
+  const why = (endpoint: string): string =>
+    hashes.some((each) => each.endpoint === endpoint)
+      ? 'no other member has a hash for the same compaction'
+      : 'its hash is not available';
+  const compared = new Set(
+    alike.filter((group) => group.length > 1).flatMap((group) => group.map(({ endpoint }) => endpoint)),
+  );
+  const skipped = seen
+    .filter(({ endpoint }) => !compared.has(endpoint))
+    .map(({ endpoint }) =>
+      doctorSkippedFinding(endpoint, 'comparison of its data with the other members', why(endpoint)),
+    );
+  if (unequal === undefined) return skipped;
   const words = unequal.map(({ endpoint, hash }) => `${endpoint} ${hash.toString(16)}`).join(', ');
-  return [doctorErrorFinding('hashes-differ', 'the cluster', `different hashes at revision ${at}: ${words}`)];
+  return [
+    doctorErrorFinding('hashes-differ', 'the cluster', `different hashes at revision ${at}: ${words}`),
+    ...skipped,
+  ];
 }
 
 const hostOf = (url: string): string => (URL.canParse(url) ? hostOfUrl(new URL(url)) : '');

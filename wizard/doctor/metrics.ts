@@ -2,7 +2,7 @@ import { withTimeout } from '#cluster';
 import { command } from '../errors/hints.js';
 import { fetchPage, type TlsCredentials } from '../store/pages.js';
 import { formatMegabytes } from '../text/shown.js';
-import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
 
 // Reads disk latency and quota from members' metrics.
@@ -18,9 +18,9 @@ export async function scrapeMetrics(
   signal: AbortSignal,
 ): Promise<Figures | undefined> {
   const fetched = withTimeout(timeoutMs, signal, (late) => fetchPage(`${endpoint}/metrics`, tls, late));
-  const text = (await fetched.catch(() => undefined))?.body;
+  const page = await fetched.catch(() => undefined);
   signal.throwIfAborted();
-  return text === undefined ? undefined : parseMetrics(text);
+  return page?.status === 200 ? parseMetrics(page.body) : undefined;
 }
 
 export function parseMetrics(text: string): Figures {
@@ -45,8 +45,17 @@ const samplesMin = 100;
 /** The limits of etcd's own alert rules. */
 const [slowSeconds, tooSlowSeconds] = [0.5, 1];
 
+const syncHistogram = 'etcd_disk_wal_fsync_duration_seconds';
+const quotaGauge = 'etcd_server_quota_backend_bytes';
+
+/** A proxy, for example, serves metrics of its own. */
+export const missingMetricFindings = (endpoint: string, figures: Figures): DoctorFinding[] =>
+  Object.entries({ 'disk latency': `${syncHistogram}_count`, quota: quotaGauge })
+    .filter(([, name]) => !figures.has(name))
+    .map(([check, name]) => doctorSkippedFinding(endpoint, check, `its metrics lack ${name}`));
+
 export function diskFindings(endpoint: string, figures: Figures): DoctorFinding[] {
-  const p99 = percentile99(figures, 'etcd_disk_wal_fsync_duration_seconds');
+  const p99 = percentile99(figures, syncHistogram);
   if (p99 === undefined || p99 < slowSeconds) return [];
   const say = p99 < tooSlowSeconds ? doctorWarningFinding : doctorErrorFinding;
   return [say('slow-disk', endpoint, `1% of log syncs take more than ${p99} s`, 'use a dedicated SSD')];
@@ -64,7 +73,7 @@ export const isFragmented = ({
 
 export function quotaFindings({ endpoint, status }: MemberStatusResponse, figures: Figures): DoctorFinding[] {
   const { dbSize, dbSizeInUse } = status;
-  const quota = figures.get('etcd_server_quota_backend_bytes') ?? 0;
+  const quota = figures.get(quotaGauge) ?? 0;
   if (quota > 0 && dbSize > fullPart * quota) {
     const what = `the database has reached ${formatMegabytes(dbSize)} of its quota of ${formatMegabytes(quota)}; ${formatMegabytes(dbSizeInUse)} are in use`;
     return [

@@ -14,7 +14,7 @@ import { type Plan, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { withDirLedgers } from '../workspace/authority.js';
 import { readRotationStage } from '../workspace/rotation-stage.js';
-import { type DoctorFinding, doctorInfoFinding } from './finding.js';
+import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
 
 /** Says what it was issued for; undefined for those of devices and `cert issue`, whose keys need not be in DIR. */
 function describe(entry: LedgerEntry, plan: Plan, users: ReadonlySet<string>): string | undefined {
@@ -62,13 +62,16 @@ function findUnneeded(
 export async function unneededCertificateFindings(plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> {
   const { driver } = runtimeFor(plan);
   const others = [...(await driver.foreignMembers(dir)), ...(await driver.pendingChanges(dir))];
-  if (others.length > 0 || (await readRotationStage(dir)) !== 'none') return [];
+  const skip = (why: string): DoctorFinding[] => [
+    doctorSkippedFinding('the ledger', 'certificates of unused keys', why),
+  ];
+  if (others.length > 0) return skip('members use other files than those in DIR');
+  if ((await readRotationStage(dir)) !== 'none') return skip('the CA is being rotated');
   try {
     const current = await readCurrent(plan, dir);
     return await withDirLedgers({ dir }, (ledgers) => findUnneeded(ledgers, current, plan, now));
   } catch (error) {
-    // Other checks report missing and damaged files.
-    if (error instanceof PkiError || error instanceof WizardError) return [];
+    if (error instanceof PkiError || error instanceof WizardError) return skip(error.message);
     throw error;
   }
 }

@@ -54,6 +54,10 @@ export const command = (words: string, ...values: readonly string[]): string =>
 
 setCommandRenderer(command);
 
+/** For a shell line that supplies a `--dir` of its own. */
+export const commandWithoutDir = (words: readonly string[]): string =>
+  withCaller({ ...(callers.getStore() ?? defaultCaller), dir: undefined }, () => renderCommand(words));
+
 /** A command on another cluster's DIR. */
 export const commandOn = (dir: string, words: string): string =>
   withCaller({ ...(callers.getStore() ?? defaultCaller), dir }, () => command(words));

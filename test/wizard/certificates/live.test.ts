@@ -96,7 +96,7 @@ async function look(setting: Bench, port: number, more: Partial<TlsProbeTarget> 
   });
   const target = { endpoint: { host: '127.0.0.1', port }, title: 'it', credentials: { cert, key }, ...more };
   const trusted = [authority.certificate];
-  const findings = await inspectEndpoint(target, {
+  const { findings } = await inspectEndpoint(target, {
     trusted,
     caPath: ca,
     list: undefined,

@@ -167,7 +167,7 @@ judge('etcd', 'openssl').test(
     const codes = found.map(({ code }) => code);
     t.true(codes.includes('no-names') || codes.includes('names-missing'), codes.join());
     // What the handshake keeps from being asked is said, too.
-    t.true(codes.includes('store-unreachable') || codes.includes('auth-off'), codes.join());
+    t.true(codes.includes('not-checked'), codes.join());
   },
 );
 

@@ -145,7 +145,7 @@ test('hashes are compared only between members with the same compacted revision'
     codes(await hashFindings(hashes(second) as never, all, signal));
   t.deepEqual(await found({ hash: 2, compactRevision: -1 }), ['hashes-differ']);
   t.deepEqual(await found({ hash: 1, compactRevision: -1 }), []);
-  t.deepEqual(await found({ hash: 2, compactRevision: 5 }), []);
+  t.deepEqual(await found({ hash: 2, compactRevision: 5 }), ['not-checked', 'not-checked']);
 });
 
 const histogram = (slow: number): string => `# HELP etcd_disk_wal_fsync_duration_seconds x

@@ -100,9 +100,18 @@ test('a cluster whose users take long to read is not reported as unreachable', a
 test('doctor reports the checks that it skipped', async (t) => {
   const plain = await quorate(['doctor', '--endpoints', await serving(t, { [status]: says({}) })]);
   t.regex(plain.stdout, /error http:.*: connection without TLS\n/);
-  t.regex(plain.stdout, /note http:.*: metrics are not available\n/);
+  t.regex(plain.stdout, /skipped http:.*: disk latency and quota \(metrics are not available\)\n/);
   const tls = await quorate(['doctor', '--endpoints', 'https://127.0.0.1:9']);
-  t.regex(tls.stdout, /note https:.*: certificates were not checked\n.*\n {4}next: add --cacert /);
+  t.regex(tls.stdout, /skipped https:.*: certificates and TLS settings .*\n {4}next: add --cacert /);
+});
+
+test('members that are not contacted, and hashes that are not available, are named as skipped', async (t) => {
+  const hidden = { ID: 9, name: 'hidden', clientURLs: ['http://0.0.0.0:9'] };
+  const list: Answerer = async () => etcdserverpb.MemberListResponse.encode({ members: [hidden] }).finish();
+  const calls = { [status]: says({}), [members]: list };
+  const { stdout } = await quorate(['doctor', '--endpoints', await serving(t, calls), await serving(t, calls)]);
+  t.regex(stdout, /skipped hidden: certificate, status and data/);
+  t.regex(stdout, /skipped http.*, http.*: comparison of its data with the other members \(its hash is not/);
 });
 
 test('an unreachable endpoint is reported although another one responds', async (t) => {

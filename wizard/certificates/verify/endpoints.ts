@@ -9,6 +9,7 @@ import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import type { Session } from '../../workspace/session.js';
 import { endpointText, inspectEndpoint, type TlsProbeTarget } from './live.js';
 import { addFixCommands } from './next-command.js';
+import { withRepairHints } from './repair.js';
 import { authorityPaths, plannedVerifyTargets, type VerifyTarget } from './subject.js';
 import { type VerificationResult, verifyCrls } from './verify.js';
 
@@ -39,13 +40,16 @@ export async function verifyServedCertificates(
   ]);
   const targets = await mapConcurrent(endpoints, (endpoint) => targetOf(endpoint, options));
   return mapConcurrent(targets, async (target) => {
-    const findings = await inspectEndpoint(target, { trusted, caPath, list, register, now, signal });
+    const { findings, skipped, leaf } = await inspectEndpoint(target, { trusted, caPath, list, register, now, signal });
     // Cancellation is not a finding.
     signal.throwIfAborted();
+    const repair = { hosts: [target.endpoint.host], ca: caPath, dir, current: leaf };
+    const isPlanned = target.use !== undefined;
     return {
       title: target.title,
       where: endpointText(target.endpoint),
-      findings: addFixCommands(findings, undefined),
+      findings: addFixCommands(isPlanned ? findings : await withRepairHints(findings, repair), undefined),
+      skipped,
     };
   });
 }

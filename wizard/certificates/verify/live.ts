@@ -11,6 +11,7 @@ import {
   servedChainFindings,
 } from '#pki';
 import { command } from '../../errors/hints.js';
+import type { SkippedCheck } from '../../errors/skipped.js';
 import { urlHost } from '../../plan/address.js';
 import {
   type Credentials,
@@ -55,27 +56,63 @@ const finding = (
   hint: string,
 ): Finding => ({ severity, path, code, message, hint });
 
+export interface EndpointInspection {
+  readonly findings: readonly Finding[];
+  readonly skipped: readonly SkippedCheck[];
+  /** The certificate that the server presented. */
+  readonly leaf?: Certificate;
+}
+
 /** Runs all checks, with several connections of at most five seconds each. */
-export async function inspectEndpoint(target: TlsProbeTarget, options: LiveOptions): Promise<Finding[]> {
+export async function inspectEndpoint(target: TlsProbeTarget, options: LiveOptions): Promise<EndpointInspection> {
   const { endpoint, credentials } = target;
   const { signal } = options;
   const path = endpointText(endpoint);
   const first = await tlsHandshake({ endpoint, credentials, signal });
-  if (first.chain.length === 0) return [unreachable(path, first.error)];
+  if (first.chain.length === 0) return { findings: [unreachable(path, first.error)], skipped: [] };
+  const served = parseServedChain(
+    first.chain.map(({ raw }) => raw),
+    path,
+  );
   const spoken = await spokenVersions(target, signal);
   const [anonymous, signedIn] = [
     await requestHealth({ endpoint, signal }),
     credentials === undefined ? undefined : await requestHealth({ endpoint, credentials, signal }),
   ];
   const findings = [
-    ...presented(first, target, options),
-    ...versionFindings(path, spoken),
+    ...presented(first, served, target, options),
+    ...(spoken === undefined ? [] : versionFindings(path, spoken)),
     ...authenticationFindings(path, anonymous, signedIn),
     ...clockFindings(path, signedIn ?? anonymous),
   ];
-  if (findings.length > 0) return findings;
+  const skipped = skippedRequests(path, anonymous, signedIn);
+  if (spoken === undefined) skipped.push({ where: path, check: 'TLS versions', why: 'no response' });
+  const [leaf] = served;
+  if (findings.length > 0 || spoken === undefined || isTimeout(anonymous)) return { findings, skipped, leaf };
   const message = `${spoken.join(', ')}; client certificates are required`;
-  return [{ code: 'valid', severity: 'info', message, path }];
+  return { findings: [{ code: 'valid', severity: 'info', message, path }], skipped, leaf };
+}
+
+/** A server that does not respond has neither accepted nor rejected the request. */
+const isTimeout = ({ error }: Pick<HealthResponse, 'error'>): boolean =>
+  error?.code === 'ETIMEDOUT' || error?.code === 'ABORT_ERR';
+
+function skippedRequests(
+  where: string,
+  anonymous: HealthResponse,
+  signedIn: HealthResponse | undefined,
+): SkippedCheck[] {
+  const response = signedIn ?? anonymous;
+  if (isTimeout(anonymous) || isTimeout(response))
+    return [{ where, check: 'client authentication and clock', why: 'no response' }];
+  if (signedIn === undefined && anonymous.error !== undefined)
+    return [
+      { where, check: 'clock, and whether it accepts valid clients', why: 'no client certificate for this port' },
+    ];
+  if (response.clock !== undefined) return [];
+  return [
+    { where, check: 'clock', why: response.error === undefined ? 'it sends no date' : 'the request was rejected' },
+  ];
 }
 
 function unreachable(path: string, error: HandshakeResult['error']): Finding {
@@ -98,20 +135,26 @@ const reasonOf = (error: HandshakeResult['error']): string => {
   return known[code] ?? (code === 'ETIMEDOUT' ? message || 'no response' : `${code} ${message}`.trim());
 };
 
-function presented({ chain }: HandshakeResult, target: TlsProbeTarget, options: LiveOptions): Finding[] {
+function presented(
+  { chain }: HandshakeResult,
+  [leaf, ...rest]: readonly [Certificate, ...Certificate[]],
+  target: TlsProbeTarget,
+  options: LiveOptions,
+): Finding[] {
   const { endpoint, filed } = target;
   const path = endpointText(endpoint);
-  const [leaf, ...rest] = parseServedChain(
-    chain.map(({ raw }) => raw),
-    path,
-  );
   // Servers with OpenSSL, such as Node.js, add the root certificate that they trust.
   const roots = options.trusted.map(({ fingerprint }) => fingerprint);
   const served = [leaf, ...rest.filter(({ fingerprint }) => !roots.includes(fingerprint))] as const;
   const chained = { served, path, trusted: options.trusted, caPath: options.caPath, now: options.now() };
   const findings = servedChainFindings(chained, { ...target, list: options.list, register: options.register });
   const [opened] = chain;
-  if (opened !== undefined && !answersTo(opened, endpoint.host)) {
+  const hasNames = leaf.names.length + leaf.otherNames.length > 0;
+  if (!hasNames && !findings.some(({ code }) => code === 'no-names')) {
+    const hint = `issue the certificate again with ${endpoint.host}`;
+    findings.push(finding('error', path, 'no-names', 'it has no subject alternative names', hint));
+  }
+  if (hasNames && opened !== undefined && !answersTo(opened, endpoint.host)) {
     const message = `its certificate does not contain ${endpoint.host}, the address used to connect`;
     findings.push(finding('error', path, 'names-missing', message, 'issue the certificate again with that name'));
   }
@@ -126,11 +169,15 @@ function presented({ chain }: HandshakeResult, target: TlsProbeTarget, options: 
 const answersTo = (certificate: X509Certificate, host: string): boolean =>
   (/^[\d.]+$|:/.test(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined;
 
-/** The TLS versions that the server accepts. */
-async function spokenVersions({ endpoint, credentials }: TlsProbeTarget, signal: AbortSignal): Promise<string[]> {
+/** The TLS versions that the server accepts; undefined if it stops responding. */
+async function spokenVersions(
+  { endpoint, credentials }: TlsProbeTarget,
+  signal: AbortSignal,
+): Promise<string[] | undefined> {
   const spoken: string[] = [];
   for (const version of versions) {
-    const { chain } = await tlsHandshake({ endpoint, credentials, version, signal });
+    const { chain, error } = await tlsHandshake({ endpoint, credentials, version, signal });
+    if (isTimeout({ error })) return undefined;
     if (chain.length > 0) spoken.push(version);
   }
   return spoken;

@@ -11,6 +11,7 @@ import {
   peerName,
 } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
+import type { SkippedCheck } from '../../errors/skipped.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
@@ -64,6 +65,16 @@ export async function issuedVerifyTargets(dir: string): Promise<VerifyTarget[]> 
   return subjects.flat();
 }
 
+/** The folders whose certificates `issuedVerifyTargets` omits. */
+export async function unreadableIssuedFolders(dir: string): Promise<SkippedCheck[]> {
+  const skipped: SkippedCheck[] = [];
+  for (const profile of await listSubfolders(join(dir, 'issued'))) {
+    const where = join(dir, 'issued', profile);
+    await listFolder(where).catch(({ message }: Error) => skipped.push({ where, check: 'certificates', why: message }));
+  }
+  return skipped;
+}
+
 function issuedSubject(certificate: string, profile: string, files: readonly string[], ca: string): VerifyTarget {
   const name = basename(certificate, '.crt');
   const use = uses[profile];
@@ -94,9 +105,11 @@ export const trustBundlePaths = (plan: Plan, dir: string): string[] => [
 
 interface Collected {
   readonly subjects: readonly VerifyTarget[];
-  readonly authorities: readonly string[];
+  readonly authorities: readonly { readonly path: string; readonly key: string | undefined }[];
   /** Each with the file of the CA that has signed it, if that was found. */
   readonly lists: readonly { readonly path: string; readonly ca: string | undefined }[];
+  /** The files in the folders that are none of these, nor a key of theirs. */
+  readonly skipped: readonly SkippedCheck[];
 }
 
 /** Searches folders recursively. Certificates of the plan are checked against it. A key stands for its certificate. */
@@ -128,9 +141,22 @@ export async function collectVerifyTargets(
         maker: 'other',
       },
   );
+  const authorities = unique
+    .filter(({ kind }) => kind === 'authority')
+    .map((file) => ({ path: file.path, key: inventory.keyOf(file)?.path }));
+  const usedKeys = new Set([...subjects, ...authorities].map(({ key }) => key));
+  const unused = inventory.files
+    .filter(({ kind, path }) => (kind === 'key' || kind === 'request') && !named.has(path))
+    .map(({ kind, path }) => ({
+      path,
+      why: kind === 'key' ? 'an encrypted key, or one without a certificate' : 'a signing request',
+    }));
   return {
     subjects,
-    authorities: unique.filter(({ kind }) => kind === 'authority').map(({ path }) => path),
+    authorities,
+    skipped: [...unused, ...inventory.ignored]
+      .filter(({ path }) => !usedKeys.has(path))
+      .map(({ path, why }) => ({ where: path, check: 'contents', why })),
     lists: lists.map((file) => ({ path: file.path, ca: inventory.authorityOf(file)?.path })),
   };
 }

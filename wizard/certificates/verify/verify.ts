@@ -11,11 +11,13 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
+import type { SkippedCheck } from '../../errors/skipped.js';
 import { mapConcurrent } from '../../execution/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { inspectCrlCopies } from '../revoking.js';
 import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.js';
+import { withKeyUsageHint } from './repair.js';
 import { authorityPaths, trustBundlePaths, type VerifyTarget } from './subject.js';
 
 /** The findings about a file or an endpoint. */
@@ -24,6 +26,7 @@ export interface VerificationResult {
   /** A path, or HOST:PORT. */
   readonly where: string;
   readonly findings: readonly FindingWithFix[];
+  readonly skipped?: readonly SkippedCheck[];
 }
 
 export interface VerifyOptions {
@@ -49,13 +52,14 @@ export const verifyCertificates = (
     findings: addFixCommands(await inspectCertificate({ ...subject, ...known, now }), subject),
   }));
 
-/** Checks CA certificates. */
-export async function verifyAuthority(ca: string, { now }: VerifyOptions): Promise<VerificationResult> {
-  return {
-    title: 'CA',
-    where: ca,
-    findings: addFixCommands(await inspectAuthority(ca, [], now), undefined),
-  };
+/** Checks CA certificates, and the file mode of their key. */
+export async function verifyAuthority(
+  ca: string,
+  key: string | undefined,
+  { now }: VerifyOptions,
+): Promise<VerificationResult> {
+  const findings = await inspectAuthority(ca, key === undefined ? [] : [key], now);
+  return { title: 'CA', where: ca, findings: addFixCommands(await withKeyUsageHint(findings, ca), undefined) };
 }
 
 /** Checks the CA in DIR: missing files, certificates, modes of the keys. */
@@ -63,7 +67,10 @@ export async function verifyDirAuthority({ dir, now }: VerifyOptions): Promise<V
   const { certificate, keys } = authorityPaths(dir);
   const found = await authorityState(join(dir, pkiFolder));
   const broken = found.state === 'broken' ? [brokenAuthority(certificate, found.error)] : [];
-  const findings = [...broken, ...(await inspectAuthority(certificate, keys, now))];
+  const findings = [
+    ...broken,
+    ...(await withKeyUsageHint(await inspectAuthority(certificate, keys, now), certificate)),
+  ];
   const said = broken.length > 0 ? findings.filter(({ code }) => code !== 'valid') : findings;
   return { title: 'CA', where: certificate, findings: addFixCommands(said, undefined) };
 }

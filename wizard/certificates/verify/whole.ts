@@ -2,9 +2,10 @@
 
 import { join } from 'node:path';
 import { type Ledger, type LedgerLookup, openLedger, PkiError, readCertificates } from '#pki';
+import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets } from './subject.js';
+import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets, unreadableIssuedFolders } from './subject.js';
 import {
   type VerificationResult,
   type VerifyOptions,
@@ -18,7 +19,7 @@ import {
 /** Opens the ledger of the CA in DIR for `work`. If there is none, the certificates are verified without it. */
 export async function withOptionalLedger<Result>(
   dir: string,
-  note: (text: string) => void,
+  skip: (check: SkippedCheck) => void,
   work: (register: LedgerLookup | undefined) => Promise<Result>,
 ): Promise<Result> {
   let ledger: Ledger;
@@ -26,7 +27,8 @@ export async function withOptionalLedger<Result>(
     ledger = await openLedger(join(dir, pkiFolder));
   } catch (error) {
     if (!(error instanceof PkiError)) throw error;
-    if (error.code !== 'authority-absent') note(`note: the ledger was not checked: ${error.message}`);
+    if (error.code !== 'authority-absent')
+      skip({ where: dir, check: 'comparison with the ledger', why: error.message });
     return work(undefined);
   }
   try {
@@ -47,8 +49,11 @@ export async function verifyDir(
   const authority = authorityPaths(dir);
   const { verified, list } = await verifyCrls(authority.lists, authority.certificate, options);
   const subjects = [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
+  const skipped = await unreadableIssuedFolders(dir);
+  if (list === undefined)
+    skipped.push({ where: dir, check: 'comparison with the revocation list', why: 'no valid list' });
   return [
-    await verifyDirAuthority(options),
+    { ...(await verifyDirAuthority(options)), skipped },
     ...verified,
     ...(await verifyTrustBundles(plan, options)),
     ...(await verifyCrlCopies(plan, options)),

@@ -2,6 +2,7 @@ import { ClusterError } from '#cluster';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import {
   type DoctorFinding,
+  doctorSkippedFinding,
   explainFinding,
   findingJson,
   groupByCause,
@@ -9,16 +10,20 @@ import {
   severityLabels,
 } from '../../doctor/finding.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
+import { type DoctorReport, isSkipNote, toDoctorReport } from '../../doctor/skipped.js';
 import { installedEtcdVersion } from '../../engine/etcd.js';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { applyPlanFiles } from '../../operations/apply/files.js';
+import { type Health, ifReadable } from '../../operations/health/health.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { findProblems } from '../../operations/health/problems.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
 import { pluralize } from '../../text/shown.js';
 import { openWorkspace } from '../../workspace/workspace.js';
+import { printSkippedChecks, skippedSuffix } from '../skipped.js';
 import type { Terminal } from '../terminal.js';
 import type { ConnectionOptions, Context } from './command.js';
 import type { Options } from './options.js';
@@ -47,17 +52,34 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
     await applyPlanFiles(context, await readPlan(context), { keepSurplus: true });
     found = await examine(context, given);
   }
-  if (given.json === true) terminal.json({ found: found.map(findingJson) });
-  else printDoctorFindings(terminal, found);
-  return conclude(terminal, found);
+  const report = toDoctorReport(found);
+  if (given.json === true) terminal.json(reportJson(report));
+  else printReport(terminal, report);
+  return conclude(terminal, report);
 }
 
 async function examine(context: Context, given: Options<'doctor'>): Promise<readonly DoctorFinding[]> {
   if ((await resolveConnectionOptions(context, given)).endpoints !== undefined)
     return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, context));
   const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
-  return findProblems(await observeHealth(workspace, 'full'), context.now());
+  const health = await observeHealth(workspace, 'full');
+  return [...findProblems(health, context.now()), ...unreadRecordFindings(health)];
 }
+
+/** What `observeHealth` could not read from the store. */
+function unreadRecordFindings({ plan, cluster }: Health): DoctorFinding[] {
+  const { report, access, waitingRequests } = ifReadable(cluster) ?? {};
+  const isUnread = {
+    'connections of former users': access !== undefined && 'unknown' in access,
+    'waiting requests': plan.portal !== undefined && waitingRequests === undefined,
+    'upkeep on the hosts': hasHostUpkeep(plan) && report?.hostUpkeep === undefined,
+  };
+  return Object.entries(isUnread)
+    .filter(([, applies]) => applies)
+    .map(([check]) => doctorSkippedFinding('the cluster', check, 'the store could not be read'));
+}
+
+const reportJson = ({ found, skipped }: DoctorReport): object => ({ found: found.map(findingJson), skipped });
 
 /** Opens the cluster that the options name, with the endpoints of all its members. */
 export async function withAllEndpoints<Result>(
@@ -112,34 +134,49 @@ function describeMember({ where, program, starts, anonymousUrls }: MemberVerdict
 }
 
 async function doctorOfFiles(
-  { terminal, now }: Context,
+  { terminal, dir, now }: Context,
   paths: readonly string[],
   given: Options<'doctor'>,
 ): Promise<ExitCode> {
   const { examineConfigFiles } = await import('../../doctor/settings/findings.js');
   const release = parseRelease(given.etcdVersion);
-  const { read, members, found } = await examineConfigFiles(paths, {
+  const { read, members, ...report } = await examineConfigFiles(paths, {
     release,
     installed: await installedEtcdVersion(),
+    dir,
     now: now(),
   });
-  if (given.json === true) terminal.json({ found: found.map(findingJson), read, members });
+  if (given.json === true) terminal.json({ ...reportJson(report), read, members });
   else {
     for (const path of read) terminal.say(`read ${path}`);
     for (const member of members) terminal.say(describeMember(member));
-    printDoctorFindings(terminal, found);
+    printReport(terminal, report);
   }
-  return conclude(terminal, found);
+  return conclude(terminal, report);
 }
 
 const colors = { error: 'red', warning: 'yellow', info: 'cyan' } as const;
 
-export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFinding[]): void {
-  for (const alike of groupByCause(found)) {
+export const printDoctorFindings = (terminal: Terminal, found: readonly DoctorFinding[]): void =>
+  printReport(terminal, toDoctorReport(found));
+
+/** A longer hint is printed only once. */
+const maxRepeatedHintLength = 200;
+
+function hintOrReference(finding: DoctorFinding, found: readonly DoctorFinding[]): string | undefined {
+  const { hint } = finding;
+  if (hint === undefined || hint.length <= maxRepeatedHintLength) return hint;
+  const first = found.find((each) => each.hint === hint);
+  return first === finding ? hint : `as for ${first?.where} above`;
+}
+
+function printReport(terminal: Terminal, { found, skipped }: DoctorReport): void {
+  for (const alike of groupByCause(found.filter((each) => !isSkipNote(each)))) {
     for (const { severity, where, what } of alike)
       terminal.finding(`${terminal.paint(colors[severity], severityLabels[severity])} ${where}: ${what}`);
     const [first] = alike;
-    const { hint: next, fixedByApply } = first;
+    const { fixedByApply } = first;
+    const next = hintOrReference(first, found);
     terminal.finding(`    why:  ${explainFinding(first)}`);
     const orFix = fixedByApply && first.command?.[0] !== 'apply' ? ` (or ${command('doctor --fix')})` : '';
     // Not wrapped, so that the command can be copied.
@@ -148,15 +185,16 @@ export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFi
     const lockedOut = lockoutsByCode[first.code];
     if (lockedOut !== undefined && !fixedByApply) terminal.finding(`    note: this locks out ${lockedOut}`);
   }
+  printSkippedChecks(terminal, skipped);
 }
 
-function conclude(terminal: Terminal, found: readonly DoctorFinding[]): ExitCode {
+function conclude(terminal: Terminal, { found, skipped }: DoctorReport): ExitCode {
   const count = (severity: string): number => found.filter((each) => each.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];
   const color = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
   const summary =
     errors + warnings === 0 ? 'no problems found' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
-  terminal.say(terminal.paint(color, summary));
+  terminal.say(terminal.paint(color, summary + skippedSuffix(skipped.length)));
   if (errors > 0) return exitCodes.failed;
   return found.some(({ severity, advisory }) => severity === 'warning' && !advisory)
     ? exitCodes.pending

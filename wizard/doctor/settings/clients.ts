@@ -2,9 +2,9 @@
 
 import { isLoopback } from '../../plan/address.js';
 import { quoteValue } from '../../text/shown.js';
-import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.js';
 import { parseUrl } from './member.js';
-import { certificateFindings, localPath, readCertificateIfPresent } from './named-files.js';
+import { certificateFindings, type FileCheckOptions, readablePath, readCertificateIfPresent } from './named-files.js';
 import type { SourceFiles } from './sources/files.js';
 import type { ProcessLaunch } from './sources/launch.js';
 
@@ -16,11 +16,14 @@ export function optionOf({ args }: ProcessLaunch, name: string): string | undefi
 
 async function proxyFindings(launch: ProcessLaunch): Promise<DoctorFinding[]> {
   const [path, address] = [optionOf(launch, 'cert'), optionOf(launch, 'listen-addr')];
-  const { commonName = '' } = (await readCertificateIfPresent(localPath(path, launch))) ?? {};
+  const certificate = await readCertificateIfPresent(readablePath(path, launch));
+  const { commonName = '' } = certificate ?? {};
   const isOpen =
     address !== undefined && !isLoopback(parseUrl('', address).host) && optionOf(launch, 'cert-file') === undefined;
   const named = `the certificate of etcd grpc-proxy, ${path}, has the common name ${quoteValue(commonName)}`;
+  const check = certificate === undefined ? 'its certificates' : 'keys, chains and dates of its certificates';
   return [
+    doctorSkippedFinding(launch.where, check, 'not checked for etcd grpc-proxy', 'quorate cert verify FOLDER'),
     ...(commonName === '' ? [] : [doctorErrorFinding('proxy-named', launch.where, named)]),
     ...(isOpen
       ? [doctorErrorFinding('without-tls', launch.where, `--listen-addr=${address} without --cert-file`)]
@@ -28,7 +31,11 @@ async function proxyFindings(launch: ProcessLaunch): Promise<DoctorFinding[]> {
   ];
 }
 
-async function apiServerFindings(launch: ProcessLaunch, files: SourceFiles, now: Date): Promise<DoctorFinding[]> {
+async function apiServerFindings(
+  launch: ProcessLaunch,
+  files: SourceFiles,
+  options: FileCheckOptions,
+): Promise<DoctorFinding[]> {
   const [servers, certificate, key, ca] = ['servers', 'certfile', 'keyfile', 'cafile'].map((name) =>
     optionOf(launch, `etcd-${name}`),
   );
@@ -40,13 +47,24 @@ async function apiServerFindings(launch: ProcessLaunch, files: SourceFiles, now:
   if (certificate === undefined) return findings;
   return [
     ...findings,
-    ...(await certificateFindings({ flag: 'etcd-certfile', use: 'client', certificate, key, ca }, launch, files, now)),
+    ...(await certificateFindings(
+      { flag: 'etcd-certfile', use: 'client', certificate, key, ca },
+      launch,
+      files,
+      options,
+    )),
   ];
 }
 
-export async function clientFindings(launch: ProcessLaunch, files: SourceFiles, now: Date): Promise<DoctorFinding[]> {
+export async function clientFindings(
+  launch: ProcessLaunch,
+  files: SourceFiles,
+  options: FileCheckOptions,
+): Promise<DoctorFinding[]> {
   if (launch.program === 'etcd grpc-proxy') return proxyFindings(launch);
-  if (launch.program === 'kube-apiserver') return apiServerFindings(launch, files, now);
+  if (launch.program === 'kube-apiserver') return apiServerFindings(launch, files, options);
+  if (launch.program === 'etcd gateway')
+    return [doctorSkippedFinding(launch.where, 'its settings', 'not checked for etcd gateway')];
   const hasEtcdFlags =
     launch.program === 'kubeadm' && launch.args.some((word) => /^--etcd-(servers|cafile|certfile|keyfile)/.test(word));
   return hasEtcdFlags ? [doctorErrorFinding('flag-unknown', launch.where, 'kubeadm init --etcd-…')] : [];

@@ -3,11 +3,11 @@
 import { inspectCertificate, pathExists } from '#pki';
 import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { DoctorCode, DoctorFinding } from '../finding.js';
-import { doctorErrorFinding, toDoctorFindings } from '../finding.js';
+import { doctorErrorFinding, doctorSkippedFinding, toDoctorFindings } from '../finding.js';
 import { optionOf } from './clients.js';
 import type { ConfiguredMember, MemberUrl } from './member.js';
 import { isSecure, listenUrls, parseUrl, requiresClientCertificate, urlsOf } from './member.js';
-import { irregularFiles, localPath, readCertificateIfPresent, readListIfPresent } from './named-files.js';
+import { irregularFiles, readablePath, readCertificateIfPresent, readListIfPresent } from './named-files.js';
 import type { ProcessLaunch } from './sources/launch.js';
 import { isResolved } from './values.js';
 
@@ -15,10 +15,14 @@ const settingOf = (launch: ProcessLaunch, name: string): string | undefined =>
   optionOf(launch, name) ?? launch.environment.get(`ETCDCTL_${name.toUpperCase()}`);
 
 const fileOf = ({ settings, launch }: ConfiguredMember, flag: string): string | undefined =>
-  localPath(settings.get(flag), launch);
+  readablePath(settings.get(flag), launch);
 
 const rejected = ({ where }: ProcessLaunch, what: string, hint: string): DoctorFinding[] => [
   doctorErrorFinding('client-rejected', where, `etcdctl ${what}`, hint),
+];
+
+const skipped = ({ where }: ProcessLaunch, why: string): DoctorFinding[] => [
+  doctorSkippedFinding(where, 'whether etcdctl can connect', why),
 ];
 
 /** What depends on the client's endpoint and CA. The member's own check reports the rest. */
@@ -39,7 +43,7 @@ async function serverFindings(launch: ProcessLaunch, host: string, member: Confi
     return rejected(launch, "has no --cacert, so it trusts only the system's CAs", 'add --cacert').map(
       (finding): DoctorFinding => ({ ...finding, severity: 'warning' }),
     );
-  const findings = await inspectCertificate({ certificate, ca: localPath(given, launch), names: [host], now });
+  const findings = await inspectCertificate({ certificate, ca: readablePath(given, launch), names: [host], now });
   return toDoctorFindings([{ title: 'as etcdctl verifies it', where: certificate, findings }]).filter(({ code }) =>
     verificationCodes.includes(code),
   );
@@ -49,7 +53,7 @@ async function identityFindings(launch: ProcessLaunch, member: ConfiguredMember,
   const missing = ['cert', 'key'].filter((name) => settingOf(launch, name) === undefined);
   if (missing.length === 1 || (missing.length === 2 && requiresClientCertificate(member, '')))
     return rejected(launch, `has no --${missing.join(' and --')}`, 'name a client certificate and its key');
-  const [certificate, key] = ['cert', 'key'].map((name) => localPath(settingOf(launch, name), launch));
+  const [certificate, key] = ['cert', 'key'].map((name) => readablePath(settingOf(launch, name), launch));
   if (certificate === undefined) return [];
   const ca = fileOf(member, 'trusted-ca-file');
   // Of several allowed names, any one is enough.
@@ -86,8 +90,14 @@ async function connectionFindings(launch: ProcessLaunch, endpoint: MemberUrl, me
     return rejected(launch, `connects to ${endpoint.text}, but the member listens on ${urls}`, 'correct --endpoints');
   }
   const served = fileOf(member, 'cert-file');
-  if (!usesTls || served === undefined || !(await pathExists(served))) return [];
-  const own = ['cacert', 'cert', 'key'].map((name) => localPath(settingOf(launch, name), launch));
+  if (!usesTls) return [];
+  if (served === undefined || !(await pathExists(served)))
+    return skipped(launch, "the member's certificate is not readable here");
+  const unreadable = ['cacert', 'cert', 'key']
+    .map((name) => settingOf(launch, name))
+    .find((path) => path !== undefined && readablePath(path, launch) === undefined);
+  if (unreadable !== undefined) return skipped(launch, `${unreadable} is not readable here`);
+  const own = ['cacert', 'cert', 'key'].map((name) => readablePath(settingOf(launch, name), launch));
   const paths = [...own, served, fileOf(member, 'trusted-ca-file')].filter((path) => path !== undefined);
   const irregular = await irregularFiles(paths);
   if (irregular.length > 0) return irregular;
@@ -97,7 +107,10 @@ async function connectionFindings(launch: ProcessLaunch, endpoint: MemberUrl, me
   ];
 }
 
-/** Skips endpoints that don't clearly belong to one member. Containers may publish other addresses and ports. */
+/** Containers may publish other addresses and ports. */
+const hasKnownListeners = (member: ConfiguredMember): boolean =>
+  !member.launch.image && member.gaps.length === 0 && listenUrls(member, '').every(({ text }) => isResolved(text));
+
 export async function etcdctlFindings(
   launch: ProcessLaunch,
   members: readonly ConfiguredMember[],
@@ -107,7 +120,9 @@ export async function etcdctlFindings(
   const isV2 = launch.environment.get('ETCDCTL_API') === '2';
   const isOffline = launch.args.some((word) => ['version', 'restore'].includes(word));
   const isKnown = launch.gaps.length === 0 && !launch.image && [endpoints, ...launch.args].every(isResolved);
-  if (isV2 || isOffline || !isKnown) return [];
+  if (isOffline) return [];
+  if (isV2) return skipped(launch, 'it uses the v2 API');
+  if (!isKnown) return skipped(launch, 'its arguments are only known when it runs');
   const findings: DoctorFinding[] = [];
   for (const endpoint of endpoints.split(',').map((url) => parseUrl('endpoints', url))) {
     const [member, ...others] = members.filter(
@@ -115,9 +130,11 @@ export async function etcdctlFindings(
         isLoopback(endpoint.host) ||
         urlsOf(each, 'advertise-client-urls', 'listen-client-urls').some(({ host }) => host === endpoint.host),
     );
-    if (member === undefined || others.length > 0 || member.launch.image || member.gaps.length > 0) continue;
-    if (listenUrls(member, '').every(({ text }) => isResolved(text)))
-      findings.push(...(await connectionFindings(launch, endpoint, member, now)));
+    if (member === undefined || others.length > 0)
+      findings.push(...skipped(launch, `${endpoint.text} is not the address of exactly one member`));
+    else if (!hasKnownListeners(member))
+      findings.push(...skipped(launch, "the member's addresses are only known when it runs"));
+    else findings.push(...(await connectionFindings(launch, endpoint, member, now)));
   }
   return findings;
 }

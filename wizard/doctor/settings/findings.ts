@@ -8,8 +8,10 @@ import {
   dedupeAndSortFindings,
   doctorErrorFinding,
   doctorInfoFinding,
+  doctorSkippedFinding,
   doctorWarningFinding,
 } from '../finding.js';
+import { type DoctorReport, toDoctorReport } from '../skipped.js';
 import { clientFindings } from './clients.js';
 import { resolveEffectiveSettings } from './effective.js';
 import { etcdctlFindings } from './etcdctl.js';
@@ -36,10 +38,9 @@ export interface MemberVerdict {
   readonly anonymousUrls: readonly string[];
 }
 
-export interface ConfigFilesReport {
+export interface ConfigFilesReport extends DoctorReport {
   readonly read: readonly string[];
   readonly members: readonly MemberVerdict[];
-  readonly found: readonly DoctorFinding[];
 }
 
 export interface ExamineFilesOptions {
@@ -47,6 +48,8 @@ export interface ExamineFilesOptions {
   readonly installed?: EtcdVersion | undefined;
   /** The version to check all members for. */
   readonly release?: EtcdVersion | undefined;
+  /** If DIR has the CA of a broken certificate, the hints use it. */
+  readonly dir?: string | undefined;
   readonly now: Date;
 }
 
@@ -95,7 +98,7 @@ const incompleteHint =
 
 /** Reports what was left unchecked, so that such a file never passes. */
 function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
-  const { settings, where, gaps, release } = member;
+  const { settings, where, gaps, release, launch } = member;
   const placeholders = new Set([...settings.values()].flatMap(placeholdersIn));
   const open = [...settings].filter(([, value]) => !isResolved(value)).map(([name]) => `--${name}`);
   const isSchemeOpen = [...listenUrls(member, ''), ...listenUrls(member, 'peer-')].some(
@@ -113,6 +116,16 @@ function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
             `only known when it starts: ${open.join(', ')}`,
           ),
         ]),
+    ...(release === undefined && launch.program === 'etcd'
+      ? [
+          doctorSkippedFinding(
+            where,
+            'whether its version has these flags',
+            'the version is unknown',
+            'add --etcd-version',
+          ),
+        ]
+      : []),
     ...(release !== undefined && isReleaseBefore(release, [3, 4])
       ? [doctorWarningFinding('version-unsupported', where, `etcd ${release.join('.')} is older than 3.4`)]
       : []),
@@ -135,7 +148,7 @@ async function checkMember(
   const findings = [
     ...refusals.filter((each) => isSupported || !isEtcdOnly(each)),
     ...[...settingsRules, podRule].flatMap((rule) => rule(member)),
-    ...(await referencedFileFindings(member, files, options.now)),
+    ...(await referencedFileFindings(member, files, options)),
     ...(await machineFindings(member)),
     ...(await permissionFindings(member)),
     ...uncheckedFindings(member),
@@ -164,7 +177,9 @@ export async function examineConfigFiles(
   const commands = new Map<string, readonly ProcessLaunch[]>();
   const withoutLaunch = new Set<string>();
   for (let file = files.next(); file !== undefined; file = files.next()) {
+    const unreadBefore = files.unreadParts;
     const all = await findLaunchesInFile(file, files);
+    const isPartial = files.unreadParts > unreadBefore;
     const launches = all.filter(({ program }) => program !== 'etcdctl');
     if (launches.length < all.length)
       commands.set(
@@ -178,8 +193,8 @@ export async function examineConfigFiles(
       const isMember = launch.program === 'etcd' || launch.program === 'quorate serve';
       const [verdict, findings, member] = isMember
         ? await checkMember(launch, files, options)
-        : [undefined, await clientFindings(launch, files, options.now)];
-      if (verdict !== undefined) members.push(verdict);
+        : [undefined, await clientFindings(launch, files, options)];
+      if (verdict !== undefined) members.push(isPartial && verdict.starts ? { ...verdict, starts: null } : verdict);
       if (member !== undefined) configured.push(member);
       found.push(...findings);
     }
@@ -191,5 +206,6 @@ export async function examineConfigFiles(
   const unread = [...withoutLaunch]
     .filter((name) => !files.findings.some(({ where, severity }) => where === name && severity === 'error'))
     .map((name) => doctorWarningFinding('no-settings', name, 'it does not start etcd, or its format is not supported'));
-  return { read: files.read, members, found: dedupeAndSortFindings([...files.findings, ...found, ...unread]) };
+  const report = toDoctorReport(dedupeAndSortFindings([...files.findings, ...found, ...unread]));
+  return { read: files.read, members, ...report };
 }

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { quoteShellIfNeeded } from '#templates';
 import { isIpAddress, isUnspecified } from '../../plan/address.js';
-import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.js';
 import type { ConfiguredMember } from './member.js';
 import type { ProcessLaunch } from './sources/launch.js';
 import { allListenUrls } from './start.js';
@@ -47,7 +47,11 @@ async function addressFindings(member: ConfiguredMember): Promise<DoctorFinding[
 }
 
 export async function machineFindings(member: ConfiguredMember): Promise<DoctorFinding[]> {
-  const { isInstalled, account } = member.launch;
-  if (!isInstalled || account === undefined || account.mayAlterMachine) return [];
+  const { isInstalled, account, where } = member.launch;
+  const skip = (why: string): DoctorFinding[] => [
+    doctorSkippedFinding(where, "the host's binary, addresses and data folder", why),
+  ];
+  if (!isInstalled || account === undefined) return skip('no unit of this machine runs it directly');
+  if (account.mayAlterMachine) return skip('the unit may change them when it starts');
   return [...(await binaryFindings(member.launch)), ...(await addressFindings(member))];
 }

@@ -3,9 +3,10 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
+import { isReadDenied } from '../../system/file-access.js';
 import { valueAt } from '../../text/input.js';
 import type { DoctorFinding } from '../finding.js';
-import { doctorWarningFinding } from '../finding.js';
+import { doctorSkippedFinding, doctorWarningFinding } from '../finding.js';
 
 const maxFiles = 200;
 const maxFileBytes = 1 << 20;
@@ -30,8 +31,13 @@ export async function manifestCopyFindings(path: string): Promise<DoctorFinding[
   if (pod === undefined) return [];
   const names = (await readdir(folder).catch(() => [])).filter((name) => name[0] !== '.' && name !== basename(path));
   const findings: DoctorFinding[] = [];
+  const skip = (where: string, why: string): void =>
+    void findings.push(doctorSkippedFinding(where, 'copies of the manifest', why));
+  if (isReadDenied(folder)) skip(folder, 'permission denied');
+  if (names.length > maxFiles) skip(folder, `it has more than ${maxFiles} files`);
   for (const other of names.slice(0, maxFiles).map((name) => join(folder, name)))
-    if ((await readPodName(other)) === pod)
+    if (isReadDenied(other)) skip(other, 'permission denied');
+    else if ((await readPodName(other)) === pod)
       findings.push(doctorWarningFinding('pod-duplicate', other, `defines the same pod as ${basename(path)}`));
   return findings;
 }

@@ -13,17 +13,23 @@ import {
   readCertificates,
   readRevocationList,
 } from '#pki';
+import { withRepairHints } from '../../certificates/verify/repair.js';
 import { isReleaseBefore } from '../../engine/etcd-flags.js';
 import { isUnspecified } from '../../plan/address.js';
+import { isReadDenied } from '../../system/file-access.js';
 import { quoteValue } from '../../text/shown.js';
+import { caFileFindings } from '../ca-file.js';
+import { isOfOtherCa } from '../connection.js';
 import {
   type DoctorFinding,
   doctorErrorFinding,
   doctorInfoFinding,
+  doctorSkippedFinding,
   doctorWarningFinding,
   toDoctorFindings,
 } from '../finding.js';
 import { type ConfiguredMember, isSecure, type TlsFlagPrefix, tlsFlagPrefixes, urlsOf } from './member.js';
+import { findIssuerFile, findSeparateCa, withOpenIssuer } from './separate-ca.js';
 import type { SourceFiles } from './sources/files.js';
 import type { ProcessLaunch } from './sources/launch.js';
 import { loadsCertificates } from './start.js';
@@ -42,6 +48,24 @@ export interface ConfiguredCertificate {
 export const localPath = (path: string | undefined, { locate }: ProcessLaunch): string | undefined =>
   path === undefined || !isResolved(path) ? undefined : locate(path);
 
+/** Undefined as well if this process may not read the file. That is no fault: the member may run as another user. */
+export function readablePath(path: string | undefined, launch: ProcessLaunch): string | undefined {
+  const local = localPath(path, launch);
+  return local === undefined || isReadDenied(local) ? undefined : local;
+}
+
+function unreadFileFinding(path: string, check: string, launch: ProcessLaunch): DoctorFinding {
+  const local = localPath(path, launch);
+  return local !== undefined && isReadDenied(local)
+    ? doctorSkippedFinding(local, check, 'permission denied', 'run doctor as root')
+    : doctorSkippedFinding(path, check, 'not on this machine');
+}
+
+export interface FileCheckOptions {
+  readonly dir?: string | undefined;
+  readonly now: Date;
+}
+
 /**
  * Whether the files of a certificate have to be on this machine: the service is installed here, or some of the files
  * exist.
@@ -59,20 +83,58 @@ export async function certificateFindings(
   named: ConfiguredCertificate,
   launch: ProcessLaunch,
   files: SourceFiles,
-  now: Date,
+  options: FileCheckOptions,
 ): Promise<DoctorFinding[]> {
-  const [certificate, key, ca] = [named.certificate, named.key, named.ca].map((path) => localPath(path, launch));
+  const [certificate, key, ca] = [named.certificate, named.key, named.ca].map((path) => readablePath(path, launch));
   const paths = [certificate, key, ca].filter((path) => path !== undefined);
+  if (certificate === undefined && localPath(named.certificate, launch) !== undefined)
+    return [unreadFileFinding(named.certificate, 'certificate, key and CA', launch)];
   if (certificate === undefined || !(await areExpectedHere(paths, launch)))
     return [doctorInfoFinding('files-elsewhere', launch.where, `${named.certificate} is not on this machine`)];
   const irregular = await irregularFiles(paths);
   if (irregular.length > 0) return irregular;
   for (const path of paths) if (await pathExists(path)) files.noteRead(path);
-  const { use, names } = named;
-  const found = await inspectCertificate({ certificate, key, ca, use, now, ...(names && { names }) });
+  const findings = await inspectLocalCertificate({ ...named, certificate, key, ca }, options);
+  if (named.key !== undefined && key === undefined) findings.push(unreadFileFinding(named.key, 'the key', launch));
+  if (ca !== undefined) findings.push(...(await caFileFindings(ca)));
+  else if (named.ca !== undefined) findings.push(unreadFileFinding(named.ca, 'the CA and the chains', launch));
+  else findings.push(doctorSkippedFinding(certificate, 'its chain', 'no CA file is set'));
+  if (named.use === 'server' && named.names?.length === 0)
+    findings.push(
+      doctorSkippedFinding(certificate, 'whether it has the names that clients use', 'no URL names a host'),
+    );
+  return findings;
+}
+
+/** @param local with the paths on this machine */
+async function inspectLocalCertificate(
+  local: ConfiguredCertificate,
+  { dir, now }: FileCheckOptions,
+): Promise<DoctorFinding[]> {
+  const { flag, use, certificate, key, ca, names } = local;
+  const inspect = (signer: string | undefined) =>
+    inspectCertificate({ certificate, key, ca: signer, use, now, ...(names && { names }) });
+  let found = await inspect(ca);
+  let separateCa: string | undefined;
+  if (ca !== undefined && use !== 'peer' && found.some(isOfOtherCa)) {
+    separateCa = await findSeparateCa(certificate, ca);
+    found = separateCa === undefined ? found.map((each) => withOpenIssuer(each, ca)) : await inspect(separateCa);
+  }
+  if (use === 'server' || use === 'peer') {
+    const signer = separateCa ?? ca ?? (await findIssuerFile(certificate));
+    const files = key === undefined ? undefined : { certificate, key };
+    const current = await readCertificateIfPresent(certificate);
+    if (signer !== undefined)
+      found = await withRepairHints(found, { hosts: names ?? [], ca: signer, dir, profile: use, current, files });
+  }
   // Additional names in the certificate may be for other purposes.
   const findings = found.filter(({ code }) => code !== 'names-surplus');
-  return toDoctorFindings([{ title: `certificate of --${named.flag}`, where: certificate, findings }]);
+  const title = `certificate of --${flag}`;
+  const what = `${title}: signed by ${separateCa}, which is separate from the CA of clients`;
+  return [
+    ...toDoctorFindings([{ title, where: certificate, findings }]),
+    ...(separateCa !== undefined && use === 'server' ? [doctorInfoFinding('separate-ca', certificate, what)] : []),
+  ];
 }
 
 function namedBy(member: ConfiguredMember, prefix: TlsFlagPrefix): ConfiguredCertificate | undefined {
@@ -92,22 +154,40 @@ function namedBy(member: ConfiguredMember, prefix: TlsFlagPrefix): ConfiguredCer
 export async function referencedFileFindings(
   member: ConfiguredMember,
   files: SourceFiles,
-  now: Date,
+  options: FileCheckOptions,
 ): Promise<DoctorFinding[]> {
   const findings = [
     ...(await listFindings(member)),
     ...(await unreadableListFindings(member)),
     ...(await dataFolderFindings(member)),
+    ...unexaminedFileFindings(member),
   ];
   for (const named of tlsFlagPrefixes.map((prefix) => namedBy(member, prefix))) {
     if (named === undefined) continue;
     findings.push(
-      ...(await certificateFindings(named, member.launch, files, now)),
+      ...(await certificateFindings(named, member.launch, files, options)),
       ...(await keyTypeFindings(named.certificate, member)),
       ...(await suiteFindings(named.certificate, member)),
     );
   }
   return findings;
+}
+
+/** Names the files of the settings that no check opens. */
+function unexaminedFileFindings(member: ConfiguredMember): DoctorFinding[] {
+  const flagsOf = (prefix: TlsFlagPrefix): string[] =>
+    ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) => prefix + flag);
+  const examined = tlsFlagPrefixes.filter((prefix) => namedBy(member, prefix) !== undefined).flatMap(flagsOf);
+  const known = tlsFlagPrefixes.flatMap(flagsOf);
+  return [...member.settings]
+    .filter(([flag]) => flag.endsWith('-file') && !/(config|crl)-file$/.test(flag) && !examined.includes(flag))
+    .map(([flag, path]) =>
+      doctorSkippedFinding(
+        path,
+        'contents',
+        known.includes(flag) ? 'its port has no certificate or no https:// URL' : `no check for --${flag}`,
+      ),
+    );
 }
 
 /** Finds devices and pipes, which could be read forever. */
@@ -129,7 +209,7 @@ async function listFindings({ settings, where, release, launch }: ConfiguredMemb
   const checked = ['client-crl-file', 'peer-crl-file'].map(async (flag) => {
     const path = settings.get(flag);
     if (path === undefined || launch.program !== 'etcd') return [];
-    const local = localPath(path, launch);
+    const local = readablePath(path, launch);
     const irregular = await irregularFiles(local === undefined ? [] : [local]);
     if (irregular.length > 0) return irregular;
     const bytes = local !== undefined && (await pathExists(local)) ? await readBytes(local, maxListBytes) : undefined;
@@ -149,7 +229,7 @@ async function listFindings({ settings, where, release, launch }: ConfiguredMemb
 const loadableKeys = ['rsa', 'ed25519', 'secp224r1', 'prime256v1', 'secp384r1', 'secp521r1'];
 
 async function keyTypeFindings(path: string, { where, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
-  const certificate = await readCertificateIfPresent(localPath(path, launch));
+  const certificate = await readCertificateIfPresent(readablePath(path, launch));
   const key = certificate && publicKeyOf(certificate);
   const type = key?.asymmetricKeyDetails?.namedCurve ?? key?.asymmetricKeyType;
   if (launch.program !== 'etcd' || type === undefined || loadableKeys.includes(type)) return [];
@@ -161,7 +241,7 @@ async function keyTypeFindings(path: string, { where, launch }: ConfiguredMember
 async function suiteFindings(path: string, { settings, where, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
   const suites = settings.get('cipher-suites')?.split(',') ?? [];
   const kinds = new Set(suites.flatMap((suite) => /_(ECDSA|RSA)_WITH_/.exec(suite)?.[1] ?? []));
-  const certificate = kinds.size === 0 ? undefined : await readCertificateIfPresent(localPath(path, launch));
+  const certificate = kinds.size === 0 ? undefined : await readCertificateIfPresent(readablePath(path, launch));
   const key = certificate && publicKeyOf(certificate);
   const kind = key?.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
   if (key === undefined || kinds.has(kind)) return [];
@@ -198,9 +278,13 @@ async function unreadableListFindings({ settings, launch, where }: ConfiguredMem
   const findings: DoctorFinding[] = [];
   for (const prefix of tlsFlagPrefixes) {
     const flag = `${prefix || 'client-'}crl-file`;
-    const [list, certificate] = [flag, `${prefix}cert-file`].map((name) => localPath(settings.get(name), launch));
-    if (list === undefined || certificate === undefined || !(await pathExists(certificate))) continue;
-    if ((await readListIfPresent(list)) !== undefined) continue;
+    const named = settings.get(flag);
+    const [list, certificate] = [flag, `${prefix}cert-file`].map((name) => readablePath(settings.get(name), launch));
+    if (named === undefined || (await readListIfPresent(list)) !== undefined) continue;
+    if (list === undefined || certificate === undefined || !(await pathExists(certificate))) {
+      findings.push(unreadFileFinding(named, 'the revocation list', launch));
+      continue;
+    }
     const what = `--${flag}=${settings.get(flag)} is missing, or is not a revocation list`;
     findings.push(doctorErrorFinding('list-unreadable', where, what, 'create it with your CA: openssl ca -gencrl'));
   }

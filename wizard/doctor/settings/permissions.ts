@@ -5,7 +5,8 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { quoteShellIfNeeded } from '#templates';
-import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding } from '../finding.js';
+import { isReadDenied } from '../../system/file-access.js';
+import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorSkippedFinding } from '../finding.js';
 import { isMissing } from './machine.js';
 import { type ConfiguredMember, tlsFlagPrefixes } from './member.js';
 import { localPath } from './named-files.js';
@@ -122,7 +123,9 @@ export async function permissionFindings(member: ConfiguredMember): Promise<Doct
   const credentials = await lookUp(account);
   if (credentials === undefined) return [unknown('the user or one of its groups does not exist on this machine')];
   if (credentials.uid === 0) return [];
-  const findings: DoctorFinding[] = [];
+  const findings = [...needed]
+    .filter(([path, access]) => access === 'write to' && isReadDenied(path))
+    .map(([path]) => doctorSkippedFinding(path, `whether ${user} can write the files in it`, 'permission denied'));
   // The hint for such a folder also covers its contents.
   const unwritable: string[] = [];
   for (const [path, access] of needed) {

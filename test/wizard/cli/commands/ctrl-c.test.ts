@@ -44,7 +44,7 @@ test('commands exit with 130 on Ctrl-C, and finish when repeated', async (t) => 
   }
   t.true(cancelled > 2, `${cancelled} cancelled`);
   const found = await cluster.run(['doctor']);
-  t.regex(found.stderr, /^(no problems found|0 errors, .*)$/m, found.stdout);
+  t.regex(found.stderr, /^(no problems found.*|0 errors, .*)$/m, found.stdout);
 });
 
 test('member add does not start a second process for a member that is still starting', async (t) => {

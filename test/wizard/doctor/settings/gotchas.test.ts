@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
@@ -31,7 +31,7 @@ function workshop(t: ExecutionContext) {
   const newKey = (kind: 'ec' | 'rsa'): string => (kind === 'ec' ? 'ec -pkeyopt ec_paramgen_curve:P-256' : 'rsa:2048');
   const authority = (name: string, commonName = name): void =>
     openssl(
-      `req -x509 -newkey ${newKey('ec')} -nodes -keyout ${name}.key -out ${name}.crt -subj /CN=${commonName} -days 3650`,
+      `req -x509 -newkey ${newKey('ec')} -nodes -keyout ${name}.key -out ${name}.crt -subj /CN=${commonName} -days 3650 -addext keyUsage=keyCertSign,cRLSign`,
     );
   authority('ca');
   const make = (name: string, made: Made = {}): void => {
@@ -131,6 +131,7 @@ const rows: Readonly<Record<string, Row>> = {
     plant: (shop) => {
       shop.authority('other', 'ca');
       shop.make('server', { ca: 'other' });
+      rmSync(shop.at('other.crt'));
       return shop.line;
     },
     code: 'wrong-authority',
@@ -139,6 +140,7 @@ const rows: Readonly<Record<string, Row>> = {
     plant: (shop) => {
       shop.authority('other');
       shop.make('server', { ca: 'other' });
+      rmSync(shop.at('other.crt'));
       return shop.line;
     },
     code: 'chain-incomplete',

@@ -20,7 +20,7 @@ const ofOpenssl: readonly Variation[] = [
   { title: 'no change' },
   { title: 'an endpoint without a scheme', change: ['--endpoints https://', '--endpoints '] },
   changed('no alternative names', /echo subjectAltName.*/, '', 'no-names'),
-  changed('no extension file', '-extfile server.ext', '', 'names-missing'),
+  changed('no extension file', '-extfile server.ext', '', 'no-names'),
   changed('an address as a DNS name', 'IP:127.0.0.1', 'DNS:127.0.0.1', 'names-missing'),
   changed('another address', 'IP:127.0.0.1', 'IP:10.0.0.1', 'names-missing'),
   changed('a server without serverAuth', 'serverAuth,clientAuth', 'clientAuth', 'wrong-usage'),

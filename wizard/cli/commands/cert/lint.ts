@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { Inventory, isFolder, type LintResult, lintFile, PkiError } from '#pki';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { pluralize } from '../../../text/shown.js';
+import { skippedSuffix } from '../../skipped.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -53,10 +54,11 @@ export function reportFindingTotals(
   checked: number,
   errors: number,
   warnings: number,
+  skipped = 0,
 ): ExitCode {
   const style = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
   const counts = `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
-  terminal.say(terminal.paint(style, `${checked} checked: ${counts}`));
+  terminal.say(terminal.paint(style, `${checked} checked: ${counts}${skippedSuffix(skipped)}`));
   return errors > 0 || (strict === true && warnings > 0) ? exitCodes.failed : exitCodes.done;
 }
 

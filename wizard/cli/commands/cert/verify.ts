@@ -5,6 +5,7 @@ import {
   parseEndpoints,
   verifyServedCertificates,
 } from '../../../certificates/verify/endpoints.js';
+import { verifyForeignCertificate } from '../../../certificates/verify/foreign.js';
 import {
   authorityPaths,
   collectVerifyTargets,
@@ -20,10 +21,13 @@ import {
   verifyCrls,
 } from '../../../certificates/verify/verify.js';
 import { verifyDir, withOptionalLedger } from '../../../certificates/verify/whole.js';
+import { severityLabels } from '../../../doctor/finding.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
+import type { SkippedCheck } from '../../../errors/skipped.js';
 import { usageError } from '../../../errors/usage.js';
 import { mapConcurrent } from '../../../execution/concurrent.js';
 import type { Plan } from '../../../plan/plan.js';
+import { printSkippedChecks } from '../../skipped.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import { type Options, resolveOptionalPath } from '../options.js';
@@ -39,12 +43,14 @@ export async function certVerifyCommand(context: Context, given: Options<'cert v
   if (given.live === true && paths.length === 0) await requirePlanFile(context);
   const plan =
     paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlanOrStandalone(context);
-  const verified = await withOptionalLedger(dir, terminal.say, async (register) => [
-    ...(paths.length > 0 ? await verifyPaths(paths, plan, register, options, given) : []),
+  const skipped: SkippedCheck[] = [];
+  const skip = (check: SkippedCheck): void => void skipped.push(check);
+  const verified = await withOptionalLedger(dir, skip, async (register) => [
+    ...(paths.length > 0 ? await verifyPaths(paths, plan, register, options, given, skip) : []),
     ...(live ? await verifyEndpoints(context, plan, register, given) : []),
     ...(paths.length === 0 && !live && plan !== undefined ? await verifyDir(plan, register, options) : []),
   ]);
-  return conclude(terminal, verified, given);
+  return conclude(terminal, verified, [...verified.flatMap((each) => each.skipped ?? []), ...skipped], given);
 }
 
 async function verifyPaths(
@@ -53,14 +59,16 @@ async function verifyPaths(
   register: LedgerLookup | undefined,
   options: VerifyOptions,
   given: Options<'cert verify'>,
+  skip: (check: SkippedCheck) => void,
 ): Promise<VerificationResult[]> {
   const { dir } = options;
   const known: VerifyTarget[] =
     plan === undefined ? [] : [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
-  const { subjects, authorities, lists } = await collectVerifyTargets(paths, known, dir, {
+  const { subjects, authorities, lists, skipped } = await collectVerifyTargets(paths, known, dir, {
     key: given.key,
     ca: given.ca,
   });
+  skipped.forEach(skip);
   const authority = authorityPaths(dir);
   const [ca, asked] = [resolveOptionalPath(given.ca), resolveOptionalPath(given.crl)];
   const checked = await mapConcurrent(
@@ -77,12 +85,15 @@ async function verifyPaths(
   if (authorities.length + checked.length + subjects.length === 0)
     throw new WizardError('no-such-certificate', `${paths.join(', ')} contains no certificates or revocation lists`);
   return [
-    ...(await mapConcurrent(authorities, (path) => verifyAuthority(path, options))),
+    ...(await mapConcurrent(authorities, ({ path, key }) => verifyAuthority(path, key, options))),
     ...checked.flatMap(({ verified }) => verified),
     ...(
-      await mapConcurrent(subjects, (subject) =>
-        verifyCertificates([subject], { list: listOf(subject), register }, options),
-      )
+      await mapConcurrent(subjects, async (subject) => {
+        const known = { list: listOf(subject), register };
+        return subject.maker === 'other'
+          ? verifyForeignCertificate(subject, known, options)
+          : verifyCertificates([subject], known, options);
+      })
     ).flat(),
   ];
 }
@@ -124,14 +135,18 @@ const colors = { error: 'red', warning: 'yellow', info: 'green' } as const;
 function conclude(
   terminal: Terminal,
   verified: readonly VerificationResult[],
+  skipped: readonly SkippedCheck[],
   given: Options<'cert verify'>,
 ): ExitCode {
   const count = (severity: string): number =>
     verified.flatMap(({ findings }) => findings).filter((finding) => finding.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];
-  if (given.json === true) terminal.json({ errors, warnings, verified: verified.map(plain) });
-  else for (const each of verified) sayVerified(terminal, each);
-  return reportFindingTotals(terminal, given, verified.length, errors, warnings);
+  if (given.json === true) terminal.json({ errors, warnings, verified: verified.map(plain), skipped });
+  else {
+    for (const each of verified) sayVerified(terminal, each);
+    printSkippedChecks(terminal, skipped);
+  }
+  return reportFindingTotals(terminal, given, verified.length, errors, warnings, skipped.length);
 }
 
 const plain = ({ title, where, findings }: VerificationResult) => ({
@@ -142,11 +157,12 @@ const plain = ({ title, where, findings }: VerificationResult) => ({
 
 function sayVerified(terminal: Terminal, { title, where, findings }: VerificationResult): void {
   if (findings.length === 0) terminal.result(`${terminal.paint('green', 'ok')} ${where}: ${title}`);
-  for (const { code, severity, message, path, next } of findings) {
-    const label = code === 'valid' ? 'ok' : severity;
+  for (const [at, { code, severity, message, path, next }] of findings.entries()) {
+    const label = code === 'valid' ? 'ok' : severityLabels[severity];
     terminal.result(`${terminal.paint(colors[severity], label)} ${path}: ${title}: ${message}`);
     const why = findingImpacts[code];
     if (why !== '') terminal.result(`    why:  ${why}`);
-    if (next !== undefined) terminal.result(`    next: ${next}`);
+    // A command that resolves several findings is printed after the last of them.
+    if (next !== undefined && next !== findings[at + 1]?.next) terminal.result(`    next: ${next}`);
   }
 }

@@ -62,7 +62,11 @@ export async function findLaunchesInCommand(
   const [command = '', ...args] = words;
   const [name, program] = [basename(command), programOf(words)];
   const context = { ...outer, depth: outer.depth + 1 };
-  if (context.depth > maxDepth || args.some((word) => /^--?(version|help|h)$/.test(word))) return [];
+  if (context.depth > maxDepth) {
+    files.skip(context.where, `commands are nested more than ${maxDepth} deep`);
+    return [];
+  }
+  if (args.some((word) => /^--?(version|help|h)$/.test(word))) return [];
   if (program !== undefined) return [{ ...context, program, args: args.slice(program.includes(' ') ? 1 : 0) }];
   if (wrappers.includes(name)) {
     const start = args.findIndex(isCommand);
@@ -80,9 +84,10 @@ export async function findLaunchesInCommand(
   const path = shells.includes(name) ? args.find((word) => !word.startsWith('-')) : command;
   if (path === undefined || !isResolved(path) || !(path.endsWith('.sh') || /etcd/.test(basename(path)))) return [];
   const script = path.includes('/') || path.endsWith('.sh') ? await files.follow(path, 'script', context) : undefined;
-  return script !== undefined && 'text' in script
-    ? findLaunchesInScript(script.text, context, files, words.slice(words.indexOf(path) + 1))
-    : [];
+  if (script === undefined) return [];
+  if ('text' in script) return findLaunchesInScript(script.text, context, files, words.slice(words.indexOf(path) + 1));
+  files.skip(path, `it ${script.reason}`);
+  return [];
 }
 
 export const findLaunchesInScript = (

@@ -5,7 +5,7 @@ import { basename, resolve } from 'node:path';
 import { decodeText, hasUtf16Bom, PkiError, readBytes } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../../errors/errors.js';
-import type { DoctorFinding } from '../../finding.js';
+import { type DoctorFinding, doctorSkippedFinding } from '../../finding.js';
 import { markTemplateValues } from '../values.js';
 import { detectSourceFormat, type SourceFormat, sourceFormats } from './format.js';
 import type { LaunchContext } from './launch.js';
@@ -56,11 +56,12 @@ async function readSource(path: string): Promise<SourceFile> {
 }
 
 export class SourceFiles {
-  /** Errors in the syntax of the files. */
+  /** Errors in the syntax of the files, and the parts that were skipped. */
   readonly findings: DoctorFinding[] = [];
   readonly #given: SourceFile[];
   readonly #used = new Set<SourceFile>();
   readonly #read = new Set<string>();
+  #unreadParts = 0;
 
   private constructor(given: SourceFile[]) {
     this.#given = given;
@@ -75,6 +76,20 @@ export class SourceFiles {
   /** The names of all files that were read. */
   get read(): readonly string[] {
     return [...this.#read];
+  }
+
+  /** The number of drop-ins and the like that exist, but could not be read. */
+  get unreadParts(): number {
+    return this.#unreadParts;
+  }
+
+  noteUnreadPart(path: string, why: string): void {
+    this.#unreadParts++;
+    this.skip(path, why);
+  }
+
+  skip(where: string, why: string): void {
+    this.findings.push(doctorSkippedFinding(where, 'contents', why));
   }
 
   noteRead(path: string): void {
@@ -96,7 +111,10 @@ export class SourceFiles {
    * @param use `named`: it is only read if a setting names it
    */
   embed(container: string, path: string, content: string, use: 'always' | 'named'): void {
-    if (this.#given.length >= maxFiles) return;
+    if (this.#given.length >= maxFiles) {
+      this.skip(container, `it embeds more than ${maxFiles} files`);
+      return;
+    }
     const file = { ...sourceOf(`${container} (${basename(path)})`, path, content), container };
     this.#given.push(file);
     const isRelevant = file.format === 'configuration' || /\betcd\b|^ETCD_/m.test(content);
@@ -106,7 +124,11 @@ export class SourceFiles {
   /** The file at exactly this path; undefined if it can't be read. */
   async at(path: string): Promise<SourceFile | undefined> {
     const file = this.#given.find((each) => each.path === path) ?? (await this.#readLocal(path));
-    if (!('text' in file)) return undefined;
+    if (!('text' in file)) {
+      // A link to /dev/null disables a drop-in, and .env may be a folder.
+      if (!file.isMissing && file !== irregular) this.noteUnreadPart(path, `it ${file.reason}`);
+      return undefined;
+    }
     this.#used.add(file);
     return file;
   }
@@ -138,7 +160,7 @@ export class SourceFiles {
     if (this.#read.size >= maxFiles)
       return { isMissing: false, reason: `was skipped: the limit of ${maxFiles} files was reached` };
     try {
-      if (!(await stat(path)).isFile()) return { isMissing: false, reason: 'is not a regular file' };
+      if (!(await stat(path)).isFile()) return irregular;
       const file = await readSource(path);
       this.#read.add(path);
       return file;
@@ -162,4 +184,5 @@ export interface ReadFailure {
   readonly reason: string;
 }
 
+const irregular: ReadFailure = { isMissing: false, reason: 'is not a regular file' };
 const missing: ReadFailure = { isMissing: true, reason: 'was not found' };

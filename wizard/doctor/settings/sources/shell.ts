@@ -70,6 +70,8 @@ export class ShellInterpreter {
     const [mistake] = script.errors ?? [];
     if (mistake !== undefined) this.#gaps.push(`its shell commands could not be interpreted: ${mistake.message}`);
     await this.#walk(script);
+    if (this.#launches.length >= maxLaunches)
+      this.#files.skip(this.#context.where, `only the first ${maxLaunches} commands are read`);
     return this.#launches;
   }
 

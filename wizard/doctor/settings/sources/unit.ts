@@ -2,6 +2,7 @@
 
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
+import { isReadDenied } from '../../../system/file-access.js';
 import { doctorErrorFinding, doctorWarningFinding } from '../../finding.js';
 import { isResolved, placeholderMarker, unresolvedMarker } from '../values.js';
 import { findLaunchesInCommand } from './command.js';
@@ -37,9 +38,11 @@ async function partsOf(file: SourceFile, files: SourceFiles): Promise<{ name: st
   const [name, root] = [basename(unitPath), rootOf(file.path)];
   const folders = root === undefined ? [dirname(unitPath)] : unitFolders.map((folder) => root + folder);
   const dropIns = new Map<string, string>();
-  for (const folder of folders.map((each) => join(each, `${name}.d`)))
+  for (const folder of folders.map((each) => join(each, `${name}.d`))) {
+    if (isReadDenied(folder)) files.noteUnreadPart(folder, 'permission denied');
     for (const entry of await readdir(folder).catch(() => []))
       if (entry.endsWith('.conf')) dropIns.set(entry, join(folder, entry));
+  }
   const read = (path: string) => files.at(path);
   const units = isDropIn ? await Promise.all(folders.map((folder) => read(join(folder, name)))) : [file];
   const paths = [...dropIns].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, path]) => path);
@@ -167,6 +170,7 @@ export async function findLaunchesInUnit(file: SourceFile, files: SourceFiles): 
     const hint = 'to replace the command in a drop-in, put an empty ExecStart= before it';
     files.findings.push(doctorErrorFinding('unit-refused', context.where, 'ExecStart= is set more than once', hint));
   }
+  if (commands.length > 1) files.skip(context.where, 'only the last ExecStart= is read');
   const command = commands.at(-1);
   if (command !== undefined) {
     const words = commandOf(command, context);
