@@ -110,7 +110,7 @@ test('an issuing CA is trusted without its root, whether or not the member sends
     await site.run(step);
     t.true(await site.works());
     t.is((await runHere(['cert', 'verify', '--strict', site.folder])).code, 0);
-    const found = await doctor(site.unit);
+    const found = [...(await doctor(site.unit)), ...(await doctor(...site.options()))];
     t.deepEqual(errorsOf(found), []);
     t.false(found.some(({ code }) => code === 'chain-surplus' || code === 'figures-unread'));
   }

@@ -3,6 +3,9 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
+import { authorityFiles } from '#pki';
+import { missingMetricFindings, parseMetrics } from '../../../wizard/doctor/metrics.js';
+import { toDoctorReport } from '../../../wizard/doctor/skipped.js';
 import type { SkippedCheck } from '../../../wizard/errors/skipped.js';
 import { asRoot, judge } from '../../judges.js';
 import { main, runHere } from '../cli/commands/quorate.js';
@@ -67,6 +70,11 @@ for (const [title, [content, expected]] of Object.entries(fileCases))
   test(`doctor names as skipped: ${title}`, async (t) => {
     t.regex(linesOf((await examine(t, content)).skipped), expected);
   });
+
+test('doctor names the metrics that an endpoint lacks', (t) => {
+  const findings = missingMetricFindings('a:1', parseMetrics('etcd_server_quota_backend_bytes 1\n'));
+  t.like(toDoctorReport(findings).skipped, [{ check: 'disk latency' }, undefined]);
+});
 
 const privileged = asRoot('setpriv', 'openssl');
 
@@ -178,6 +186,10 @@ privileged.serial('damaged and unreadable parts of DIR are named', async (t) => 
   const cluster = await appliedCluster(t);
   for (const name of ['ca.crl', 'ca.crl.der']) writeFileSync(cluster.at(`pki/${name}`), '');
   t.regex(skippedIn(await cluster.run(['doctor', '--json'])), /comparison with the revocation list/);
+  const ledger = cluster.at(`pki/${authorityFiles.ledger}`);
+  writeFileSync(ledger, 'damaged');
+  for (const words of [['doctor'], ['cert', 'verify']])
+    t.regex(skippedIn(await cluster.run([...words, '--json'])), /comparison with the ledger/);
   mkdirSync(cluster.at('issued/server'), { recursive: true });
   chmodSync(cluster.at('issued/server'), 0);
   const verified = withoutOverride('cert', 'verify', '--dir', cluster.dir);
