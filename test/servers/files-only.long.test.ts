@@ -154,7 +154,9 @@ for (const engine of engineNames) {
 
     t.regex(await quorate('logs m1'), /journalctl/);
     t.regex(await quorate('recover --yes'), /needs no recovery/);
-    t.regex(await quorate('user remove app --yes'), /copy the new list/);
+    t.regex(await quorate('cert revoke app --yes'), /copy the new list.*of app still works at m1, m2, m3.*exit 1\n$/s);
+    t.regex(await quorate('status'), /the revoked certificate of app still works at m1, m2, m3/);
+    t.regex(await quorate('user remove app --yes'), /of app still connects, but has no user.*exit 0\n$/s);
     t.regex(await quorate('member remove m3 --yes'), /until they have the new revocation list/);
     t.regex(await quorate(`member add m4 ${h3.address} --yes`), /README\.md for m4/);
     t.is(await laptop.run(`cat ${sshLog}`), '');

@@ -86,7 +86,7 @@ async function remedies(target: ProbeTarget, { member }: ProbedMember, user: str
   if (!isForeign || user === '' || user === rootUserAndRole) return enforce;
   const text = authIsOn
     ? `or end the user's access with ${command('user remove', user)}, and continue under a new name`
-    : `or enable auth with ${command('bootstrap')}, without a user ${quoteIfNeeded(user)}`;
+    : `or enable auth with ${command('bootstrap')}, and give it no user`;
   return [...enforce, { text }];
 }
 

@@ -92,27 +92,24 @@ export function summarizeVerifications(verifications: readonly Verification[]): 
 export const verificationsJson = (verifications: readonly Verification[]): readonly object[] =>
   verifications.map((each) => (isRefuted(each) ? { ...each, hint: renderHint(each.hint) } : each));
 
-/** Prints the last lines of a command. @returns its exit code, which only a refuted claim changes */
-export function reportVerifications(report: Reporter, verifications: readonly Verification[]): ExitCode {
-  const hints = new Set<string>();
-  for (const summary of summarizeVerifications(verifications)) {
-    if (summary.outcome === 'confirmed') report.say(summary.text);
-    else if (summary.outcome === 'unverified') report.warn(summary.text);
-    else {
-      report.fail(summary.text);
-      hints.add(renderHint(summary.hint));
-    }
-  }
-  for (const hint of hints) report.hint(hint);
-  return hints.size > 0 ? exitCodes.failed : exitCodes.done;
+/** The hints of the refuted claims as one, with each step once. */
+function mergeHints(summaries: readonly Summary[]): string {
+  const hints = summaries.flatMap((summary) => (summary.outcome === 'refuted' ? summary.hint : []));
+  const steps = hints.map((step) => (typeof step === 'string' ? step : renderHint([step])));
+  return [...new Set(steps)].join('; ');
 }
 
-/** @returns an error with every refuted claim; undefined if there is none */
-export function refutationError(verifications: readonly Verification[]): WizardError | undefined {
-  const refutations = summarizeVerifications(verifications).filter((each) => each.outcome === 'refuted');
-  if (refutations.length === 0) return undefined;
-  const hints = new Set(refutations.map(({ hint }) => renderHint(hint)));
-  return new WizardError('unverified', refutations.map(({ text }) => text).join('; '), { hint: [...hints].join('; ') });
+/** Prints the last lines of a command. @returns its exit code, which only a refuted claim changes */
+export function reportVerifications(report: Reporter, verifications: readonly Verification[]): ExitCode {
+  const summaries = summarizeVerifications(verifications);
+  for (const { outcome, text } of summaries) {
+    if (outcome === 'confirmed') report.say(text);
+    else if (outcome === 'unverified') report.warn(text);
+    else report.fail(text);
+  }
+  if (!verifications.some(isRefuted)) return exitCodes.done;
+  report.hint(mergeHints(summaries));
+  return exitCodes.failed;
 }
 
 /** For an operation with a result of its own: warns of what is unverified. @throws WizardError `unverified` */
@@ -121,6 +118,8 @@ export function requireNoRefutation(report: Reporter, verifications: readonly Ve
     report,
     verifications.filter(({ outcome }) => outcome === 'unverified'),
   );
-  const error = refutationError(verifications);
-  if (error !== undefined) throw error;
+  const refutations = summarizeVerifications(verifications.filter(isRefuted));
+  if (refutations.length === 0) return;
+  const what = refutations.map(({ text }) => text).join('; ');
+  throw new WizardError('unverified', what, { hint: mergeHints(refutations) });
 }

@@ -157,6 +157,13 @@ judges.test("kubeadm's certificates are renewed in its folder, with their keys a
   const due = await run('upkeep', 90);
   t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
   t.false(serials().some((serial) => second.includes(serial)));
+
+  // kubeadm's etcd reads no revocation list.
+  await done('user add ann --role root');
+  const revocation = await run('cert revoke ann --yes');
+  t.is(revocation.code, 1);
+  t.regex(revocation.stderr, /of ann still works at node1\nhint: .* as its --client-crl-file; or enable auth/);
+  t.regex(await done('status'), /the revoked certificate of ann still works at node1/);
 });
 
 judges.test("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {

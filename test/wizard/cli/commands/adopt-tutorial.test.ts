@@ -69,7 +69,8 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   const bySerial = ca.issue('by-serial');
   serials.push(bySerial, ca.issue('by-file'));
   await rename(ca.path('by-file.crt'), join(home, 'sent.crt'));
-  await run(0, 'cert', 'revoke', 'by-name', bySerial, join(home, 'sent.crt'), '--yes');
+  const revocation = await run(1, 'cert', 'revoke', 'by-name', bySerial, join(home, 'sent.crt'), '--yes');
+  t.is(revocation.match(/^error: the revoked certificate of .* still works at default$/gm)?.length, 3);
   const other = new OpensslCa(join(home, 'other'));
   other.issue('stranger');
   t.regex(await run(1, 'cert', 'revoke', other.path('stranger.crt'), '--yes'), /was not signed by the CA/);

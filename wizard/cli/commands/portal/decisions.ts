@@ -1,12 +1,15 @@
 // Commands that list, approve, reject and withdraw invitations and access requests.
 
+import { probeMembers } from '../../../probes/members.js';
+import { userRolesProbe } from '../../../probes/users.js';
+import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { describeRole } from '../../../access/resulting.js';
-import { WizardError } from '../../../errors/errors.js';
+import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireRole } from '../../../operations/roles.js';
@@ -111,7 +114,7 @@ export async function approvePendingRequest(
   context: Context,
   plan: Plan,
   given: Options<'user approve'>,
-): Promise<void> {
+): Promise<ExitCode> {
   const { terminal, dir } = context;
   const name = given.file;
   const typedUntil = parseUntilOption(given, context.now());
@@ -144,11 +147,18 @@ export async function approvePendingRequest(
     until: until && new Date(parseExpiry(until)).toISOString(),
   };
   await withDecisionContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
-  if (given.json === true) return terminal.json({ name, roles, spoken, until: terms.until });
-  if (request === undefined) return terminal.done(`approved the key of ${name}, who now gets a certificate`);
-  terminal.say(`approved: ${name} has ${granted}${key === undefined ? '' : ', and now gets a certificate'}`);
-  printAccess(context, (await observeUserAccess(context, plan, [name]))?.of(name));
-  if (until !== undefined) await explainGrantExpiry(context, plan);
+  // The approval of a key alone grants no role.
+  const probes = request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
+  const verifications = await probeMembers({ ...context, plan }, probes);
+  if (given.json === true)
+    terminal.json({ name, roles, spoken, until: terms.until, verifications: verificationsJson(verifications) });
+  else if (request === undefined) terminal.done(`approved the key of ${name}, who now gets a certificate`);
+  else {
+    terminal.say(`approved: ${name} has ${granted}${key === undefined ? '' : ', and now gets a certificate'}`);
+    printAccess(context, (await observeUserAccess(context, plan, [name]))?.of(name));
+    if (until !== undefined) await explainGrantExpiry(context, plan);
+  }
+  return reportVerifications(terminal, verifications);
 }
 
 /** `quorate user reject` */

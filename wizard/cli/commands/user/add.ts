@@ -166,10 +166,8 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   const plan = await readPlan(context);
   const file = given.file;
   // The user's kit may be a folder of the same name.
-  if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file)))) {
-    await approvePendingRequest(context, plan, given);
-    return exitCodes.done;
-  }
+  if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file))))
+    return approvePendingRequest(context, plan, given);
   const until = parseUntilOption(given, context.now());
   const roles = await rolesOf(context, given);
   const csr = await readCsrFile(file);

@@ -51,7 +51,8 @@ async function readNewTrust({ dir }: Workspace, imported: OldMember['revocations
       return [serial, `the certificate ${serial}${subject ? ` of ${subject}` : ''}`] as const;
     }),
   );
-  return { root: rootOf(await readSigningCa(dir)), revoked: new Map(revoked) };
+  const ca = await readSigningCa(dir);
+  return { root: rootOf(ca), signer: ca.certificate, revoked: new Map(revoked) };
 }
 
 function reportAccount(report: Reporter, { member: { name }, outcomes }: Account): void {

@@ -1,7 +1,7 @@
 // Which clients a member accepts before and after its takeover. Pure.
 
 import type { Certificate } from '#pki';
-import { haveSameKey } from '#pki';
+import { haveSameKey, isSignedBy } from '#pki';
 import { memberAltNames } from '../../../artifacts/members.js';
 import type { Finding } from '../../../errors/finding.js';
 import type { Member, Plan } from '../../../plan/plan.js';
@@ -11,6 +11,8 @@ import { isEnabled, valueOfFlag } from './old-settings.js';
 /** What members trust after the takeover. */
 export interface NewTrust {
   readonly root: Certificate;
+  /** The CA that signs the members' new certificates. */
+  readonly signer: Certificate;
   /** A description of each revoked certificate, by serial number. */
   readonly revoked: ReadonlyMap<string, string>;
 }
@@ -49,6 +51,9 @@ export function describeTrustChanges(plan: Plan, member: Member, old: OldMember,
       .map(
         ({ commonName }) => `will no longer have the CA ${commonName} in its trusted CAs, which its clients may need`,
       ),
+    ...(server === undefined || isSignedBy(server, trust.signer)
+      ? []
+      : [`will present a certificate of ${trust.signer.commonName} instead of ${server.issuer}: its clients have to trust ${trust.root.commonName}`]),
     ...names
       .filter((name) => !certified.includes(name))
       .map((name) => `will not have ${name} in its certificate: add the names that clients use to its addresses`),
