@@ -106,8 +106,10 @@ export function fromGrpcError(error: ServiceError, endpoint: Endpoint, timeoutMs
   const where = { endpoint: endpoint.text, grpcCode: code };
   if (tooLarge.test(details)) return new ClusterError('request-too-large', details, { ...where, cause: error });
   if (known !== undefined) return new ClusterError(known, details, { ...where, cause: error });
-  // A stopping server may reset its streams just before it closes the connection.
-  if (details.includes('Call ended without gRPC status')) return connectionFailed(endpoint, details, true, error);
+  // A stopping server may reset its streams just before it closes the connection, and an overloaded etcd was
+  // seen to end one without trailers.
+  if (/Call ended without gRPC status|Received HTTP status code 200/.test(details))
+    return connectionFailed(endpoint, details, true, error);
   switch (code) {
     case grpc.UNAVAILABLE:
       return connectionFailed(endpoint, details, !notSent(details), error);

@@ -11,9 +11,13 @@ onServers.test('installers continue from an older or a new folder only on reques
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
   await host.run('sh install.sh');
   const old = await copyOf(t, network, admin);
-  await admin.done('cert', 'revoke', 'eve', '--yes');
+  const revocation = await admin.quorate('cert', 'revoke', 'eve', '--yes');
+  t.is(revocation.code, 1);
+  t.regex(revocation.stderr, /the revoked certificate of eve still works at m1/);
+  t.regex(await admin.done('status'), /the revoked certificate of eve still works at m1/);
   await copyInstaller(admin, host, 'install.sh');
   await host.run('sh install.sh');
+  t.notRegex(await admin.done('status'), /revoked certificate/);
 
   const list = join(host.disk, 'etc/quorate-crl/ca.crl.der');
   t.regex(await old.done('deploy', '--recover', '--crl', list, '--yes'), /imported 1 revocation/);

@@ -27,6 +27,9 @@ const fallbackUser = 'quorate-enabling-auth';
 /** Once auth is enabled, Ctrl-C must not skip the way back. Each request has a time limit. */
 const uninterruptible = new AbortController().signal;
 
+/** Hashing a password takes a busy member seconds. */
+const patient = { timeoutMs: 15_000 };
+
 const clientCertAuthHint = (): string =>
   `restart every member with --client-cert-auth and --trusted-ca-file, then run ${command('bootstrap')} again`;
 
@@ -70,8 +73,8 @@ async function deleteFallbackUser({ auth }: EtcdClient, dir: string): Promise<vo
 async function disableAuth(target: ProbeTarget, { user, password }: AdminLogin): Promise<void> {
   const client = await connectToMembers(target.plan.members, await readAdminTls(target.dir));
   try {
-    client.useToken(await client.auth.authenticate(user, password));
-    await client.auth.disable();
+    client.useToken(await client.auth.authenticate(user, password, patient));
+    await client.auth.disable(patient);
   } catch (cause) {
     if (hasCode(cause, 'auth-not-enabled')) return;
     if (!(cause instanceof ClusterError)) throw cause;
@@ -122,9 +125,9 @@ export async function enableAuth(client: EtcdClient, target: ProbeTarget): Promi
   await fallbackLogin.write(target.dir, login);
   try {
     await deleteUser(auth, login.user, uninterruptible);
-    await auth.userAdd(login.user, login.password);
-    await auth.userGrantRole(login.user, rootUserAndRole);
-    await auth.enable();
+    await auth.userAdd(login.user, login.password, patient);
+    await auth.userGrantRole(login.user, rootUserAndRole, patient);
+    await auth.enable(patient);
   } finally {
     // A request that has timed out may still have enabled it.
     await settleAuth(client, target);

@@ -75,7 +75,8 @@ const saysNothing = /connection refused|timed out|no connection|no route|does no
  */
 export async function isCertificateRejected(error: unknown, { root, call }: ProbedMember): Promise<boolean> {
   if (!(error instanceof ClusterError) || error.code !== 'connection-failed') return false;
-  if (saysNothing.test(error.message)) return false;
+  // A request is only sent on a connection that the member has accepted.
+  if (error.details.sent !== false || saysNothing.test(error.message)) return false;
   await tryRead(root, call);
   return true;
 }

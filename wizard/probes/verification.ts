@@ -14,7 +14,7 @@ const claims = {
     `the revoked certificate of ${owners} still connects, but has no user and so no access`,
   'password-ended': (users: string) => `the old password of ${users} has ended`,
   'user-removed': (users: string) => `${users} is no longer a user`,
-  'root-signs-in': () => 'root signs in with its certificate',
+  'root-signs-in': () => 'root signs in',
   'client-keeps-access': (clients: string) => `${clients} keeps access over gRPC`,
 } as const;
 
@@ -94,8 +94,8 @@ export const verificationsJson = (verifications: readonly Verification[]): reado
 
 /** The hints of the refuted claims as one, with each step once. */
 function mergeHints(summaries: readonly Summary[]): string {
-  const hints = summaries.flatMap((summary) => (summary.outcome === 'refuted' ? summary.hint : []));
-  const steps = hints.map((step) => (typeof step === 'string' ? step : renderHint([step])));
+  const hints = summaries.filter((summary) => summary.outcome === 'refuted').map(({ hint }) => hint);
+  const steps = hints.flatMap((hint) => (typeof hint === 'string' ? hint : hint.map((step) => renderHint([step]))));
   return [...new Set(steps)].join('; ');
 }
 

@@ -29,6 +29,7 @@ test('without a CA key or any client certificate, such an etcd is still managed'
   const { run } = await adopted(t, { certificates: 'ignored', auth: 'password', key: 'missing' });
   t.regex(await run(0, 'status'), /: healthy/);
   t.regex(await run(1, 'user', 'add', 'ann', '--role', 'app'), /needs the key of the cluster's CA/);
+  await run(0, 'user', 'grant', 'app', 'root');
   await run(0, 'user', 'remove', 'app', '--yes');
 });
 

@@ -59,6 +59,16 @@ test('the hint for a running member issues a certificate with the missing host a
   t.regex((await shell(`openssl x509 -in ${site.at('server.crt')} -text`)).stdout, /DNS:db\.example/);
 });
 
+test('the hint of adopt repairs a server certificate without names', async (t) => {
+  const site = await tutorial(t);
+  await site.start();
+  const { stderr } = await runHere(['adopt', ...site.options(), '--dir', site.at('dir')]);
+  const [, line = 'false'] = /^hint: it has no names: .*?: (.*)$/m.exec(stderr) ?? [];
+  t.is((await runHint(line, site.folder)).code, 0, stderr);
+  await site.run('cp new-*/*.crt server.crt; cp new-*/*.key server.key');
+  t.true(await site.works());
+});
+
 test('if DIR has the CA, the repair is recorded in its ledger', async (t) => {
   const site = await tutorial(t);
   const dir = ['--dir', site.at('dir')];

@@ -1,18 +1,40 @@
 // What `quorate adopt` advises.
 
 import type { ClusterError } from '#cluster';
-import { isSignedBy, issuersOf, parseCertificates } from '#pki';
-import { command } from '../../errors/hints.js';
+import { isSignedBy, issuersOf, parseCertificate, parseCertificates } from '#pki';
+import { parseEndpoints } from '../../certificates/verify/endpoints.js';
+import { serverCertificateRepairSteps } from '../../certificates/verify/repair.js';
+import { command, renderHint } from '../../errors/hints.js';
 import { clientCaHint } from '../../operations/adopt/client-ca.js';
 import { expiredCertificatesHint } from '../../operations/adopt/hints.js';
 import type { Plan } from '../../plan/plan.js';
+import { tlsHandshake } from '../../store/handshake.js';
 import { pluralize, quoteValue } from '../../text/shown.js';
 import { passwordVariable } from '../given-secrets.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
-import type { StoreHandle } from './store-connection.js';
+import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
 
-export function connectionHint({ code, message }: ClusterError, given: Options<'adopt'>, existing: Plan | undefined) {
+/** Tutorials often give the server a certificate without names, which no address can match. */
+async function serverNameHint({ signal }: Context, given: Options<'adopt'>): Promise<string | undefined> {
+  const [endpoint] = parseEndpoints(parseEndpointsOption(withEndpointUrls(given)).join(','));
+  if (endpoint === undefined || given.cacert === undefined) return undefined;
+  const [leaf] = (await tlsHandshake({ endpoint, signal })).chain;
+  const current = leaf && parseCertificate(leaf.toString(), "the server's certificate");
+  const repair = { hosts: [endpoint.host], ca: given.cacert, caKey: given.caKey, current };
+  const steps = renderHint(await serverCertificateRepairSteps(repair));
+  const names = current?.names.map(({ value }) => value) ?? [];
+  return names.length === 0 ? `it has no names: ${steps}` : `use one of its names (${names.join(', ')}); or ${steps}`;
+}
+
+/** @returns undefined if the error's own hint fits */
+export async function connectionHint(
+  context: Context,
+  { code, message }: ClusterError,
+  given: Options<'adopt'>,
+  existing: Plan | undefined,
+): Promise<string | undefined> {
+  if (message.includes('is not for this host')) return serverNameHint(context, given);
   if (message.includes('certificate has expired')) return expiredCertificatesHint(existing);
   if (code === 'user-empty')
     return `this etcd signs users in by password: export ${passwordVariable} with root's, and add --user root`;

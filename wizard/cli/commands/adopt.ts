@@ -12,6 +12,7 @@ import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted-plan.js';
 import { describeLimits } from '../../operations/adopt/behaviour.js';
+import { tryImportedRevocations } from '../../operations/adopt/client-ca.js';
 import { recordClientsNear } from '../../operations/adopt/clients.js';
 import { enableAuthHint } from '../../operations/adopt/hints.js';
 import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/look.js';
@@ -50,10 +51,10 @@ import { parseEndpointsOption, type StoreHandle, withClient } from './store-conn
 /** `quorate adopt`: writes to DIR only. Exit code 2 if something there is unsafe. */
 export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<ExitCode> {
   const existing = await findPlan(context);
-  return adopt(context, given, existing).catch((cause: unknown) => {
-    const hint = cause instanceof ClusterError ? connectionHint(cause, given, existing) : undefined;
-    if (hint === undefined || !(cause instanceof ClusterError)) throw cause;
-    throw new ClusterError(cause.code, cause.message, { cause, hint });
+  return adopt(context, given, existing).catch(async (cause: unknown) => {
+    if (!(cause instanceof ClusterError)) throw cause;
+    const hint = await connectionHint(context, cause, given, existing);
+    throw hint === undefined ? cause : new ClusterError(cause.code, cause.message, { cause, hint });
   });
 }
 
@@ -143,7 +144,9 @@ async function importAndApply(
   }
   const caFile = given.caKey ?? given.cacert;
   if (caFile !== undefined) for (const line of await importCaHistory(context, plan, caFile)) terminal.say(line);
-  if (ca !== undefined) await applyPlanFiles(context, (await reopenWorkspace(context)).plan);
+  if (ca === undefined) return;
+  await applyPlanFiles(context, (await reopenWorkspace(context)).plan);
+  await tryImportedRevocations(context, plan);
 }
 
 /** Follows the membership changes that another tool has made. */

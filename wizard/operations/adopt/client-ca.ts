@@ -6,6 +6,7 @@ import { type Certificate, isSignedBy, parseCertificates } from '#pki';
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
 import {
   isCertificateRejected,
   membersWithoutClientCertificates,
@@ -14,10 +15,14 @@ import {
   tryRead,
   withNewConnection,
 } from '../../probes/members.js';
+import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
 import { readAdminTls } from '../../store/client.js';
 import { quoteValue } from '../../text/shown.js';
 import { requireAdoptedCa } from '../../workspace/adopted-ca.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { withLock } from '../../workspace/lock.js';
+import type { Session } from '../../workspace/session.js';
 import { issueTemporaryClient } from './temporary-client.js';
 
 export const clientCaHint = (): string =>
@@ -62,4 +67,14 @@ export async function requireClientCa(target: ProbeTarget, ca: SuppliedCa, now: 
   if (rejecting.length === 0) return;
   const what = `${quoteValue(certificate.commonName)} is not the CA of the adopted cluster's clients: its certificates are rejected at ${rejecting.join(', ')}; nothing was imported`;
   throw new WizardError('authority-differs', what, { hint: clientCaHint() });
+}
+
+/** A list that was imported with the CA may be one that the members do not read. `status` then reports that. */
+export async function tryImportedRevocations(session: Session, plan: Plan): Promise<void> {
+  const { dir, signal, now } = session;
+  await withLock(dir, { signal }, async () => {
+    const revoked = await withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), states: ['revoked'] })]);
+    await expectRejection(session, plan, revoked);
+    await confirmRevocations({ ...session, plan }, () => true);
+  });
 }

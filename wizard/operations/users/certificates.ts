@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, readCertificates, resolveProfile, stateOf } from '#pki';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
@@ -31,12 +32,13 @@ export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Dat
   certificatesIssuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
 
 /** The revoked certificates of these users that have not expired, in the ledger of any trusted CA. */
-export function revokedCertificatesOf(
+export async function revokedCertificatesOf(
   plan: Plan,
   dir: string,
   names: readonly string[],
   now: Date,
 ): Promise<readonly LedgerEntry[]> {
+  if (await needsCaImport(plan, dir)) return [];
   return withDirLedgers({ dir }, (ledgers) => {
     const all = ledgers.flatMap((ledger) => names.flatMap((name) => certificatesIssuedTo(ledger, { name, plan }, now)));
     const revoked = all.filter(({ revocation, notAfter }) => revocation !== undefined && Date.parse(notAfter) > +now);

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
@@ -19,7 +20,7 @@ import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
 import { withRootClient } from '../../store/client.js';
 import { didYouMean } from '../../text/nearest.js';
-import { recordRemovalOfAdoptedUsers, removedAdoptedUsers } from '../../workspace/adoption.js';
+import { removedAdoptedUsers } from '../../workspace/adoption.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
@@ -31,7 +32,7 @@ import { applyPlanFiles } from '../apply/files.js';
 import { closeConnections } from '../credentials/connections.js';
 import { endCredentials } from '../credentials/end.js';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../credentials/list.js';
-import { deleteStoreUsers, type StoreDeletion } from '../credentials/store-users.js';
+import type { StoreDeletion } from '../credentials/store-users.js';
 import { verifyEndedCredentials } from '../credentials/verify.js';
 import { deliverRevocations } from '../deliveries/certificates.js';
 import { isUnreachable, type PlanEditOptions } from './add.js';
@@ -89,20 +90,6 @@ export function requireRemovableName(name: string): void {
   if (finding !== undefined) throw usageError(finding.what);
 }
 
-/** Without the CA, the user is only removed from the store. */
-const nothingRevoked = {
-  result: [],
-  later: [],
-  listed: undefined,
-  delivered: [],
-  complete: true,
-  store: undefined,
-  stillWorks: [],
-  names: [],
-  serials: [],
-  passwords: [],
-} as const;
-
 async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
   const { dir, name, now, passphrases, session, workspace } = options;
   requireRemovableName(name);
@@ -114,16 +101,14 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   const { users, removed } = await readRoster(plan, dir, now);
   const wasRequested = approvedUsers(await openHistoryFile(dir).read()).has(name);
   const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
-  const ended = hasCa
-    ? await endCredentials(session, plan, { kind: 'users', names: [name], fromStore: true })
-    : nothingRevoked;
+  const ended = await endCredentials(session, plan, { kind: 'users', names: [name], fromStore: true });
   const { result: revoked, later, listed, delivered, complete } = ended;
-  if (!hasCa) await recordRemovalOfAdoptedUsers(dir, [name]);
-  const deletion = ended.store ?? (await deleteStoreUsers(session, plan, [name]));
+  const deletion = ended.store;
+  assert(deletion);
   const store = storeOutcome(deletion);
   const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
   const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(options, plan, roles);
-  if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
+  if (store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
   // On servers, a restart needs a separate confirmation.

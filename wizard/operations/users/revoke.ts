@@ -14,6 +14,7 @@ import {
   writeRoster,
 } from '../../access/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { type AuthorityContext, withDirLedger } from '../../workspace/authority.js';
@@ -133,9 +134,10 @@ export function revokeUsers(job: UserJob, names: readonly string[], fromStore: b
   });
 }
 
-/** Users who never had a certificate are removed without the CA key. */
+/** Users who never had a certificate are removed without the CA key, and so are all while DIR lacks it. */
 async function hadCertificates(job: UserJob, names: readonly string[]): Promise<boolean> {
   const { plan, dir, now } = job;
+  if (await needsCaImport(plan, dir)) return false;
   if ((await secondTrustedCaDir(dir)) !== undefined) return true;
   return withDirLedger(job, (ledger) =>
     names.some((name) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0),

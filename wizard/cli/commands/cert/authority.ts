@@ -16,7 +16,7 @@ import { importCaHistory } from '../../../certificates/earlier.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { requireClientCa } from '../../../operations/adopt/client-ca.js';
+import { requireClientCa, tryImportedRevocations } from '../../../operations/adopt/client-ca.js';
 import { recordClientsNear } from '../../../operations/adopt/clients.js';
 import { hasCluster } from '../../../plan/plan.js';
 import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
@@ -45,6 +45,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   const notes = await importCa(context, { certificates, key, passphrase }, checks);
   if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], pemOf(certificates));
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
+  if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(context, plan);
   // A takeover imports the list that the members use.
   const keepsCrl =
     (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dir))) ||

@@ -2,7 +2,7 @@ import { basename, join, resolve } from 'node:path';
 import { isFolder, PkiError, pathExists, subjectValues } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { type AccessOfUsers, describeRole } from '../../../access/resulting.js';
-import { type ExitCode, exitCodes } from '../../../errors/errors.js';
+import type { ExitCode } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import {
   type AddedUser,

@@ -15,8 +15,8 @@ import { command } from '../../../errors/hints.js';
 import { apiServerUser } from '../../../plan/applications.js';
 import type { Plan } from '../../../plan/plan.js';
 import { rootUserAndRole } from '../../../plan/plan.js';
-import { probeMembers } from '../../../probes/members.js';
-import type { Verification } from '../../../probes/verification.js';
+import { type Probe, probeMembers } from '../../../probes/members.js';
+import { confirmed, type Verification } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { readAdminTls, servesKubernetes, withRootClient } from '../../../store/client.js';
 import { usesAdoptedFiles } from '../../../workspace/admin-files.js';
@@ -52,13 +52,18 @@ async function prepareAdoptedCluster(workspace: Workspace, client: EtcdClient, {
   return reviewLockout(client);
 }
 
+/** A cluster that was adopted with a password need not accept root's certificate. */
+const rootLoginProbe: Probe = {
+  statement: { claim: 'root-signs-in', subject: rootUserAndRole },
+  run: ({ root, call }) => root.auth.userList(call).then(() => confirmed),
+};
+
 async function verifySignIns(workspace: Workspace, clients: readonly KnownClient[]): Promise<readonly Verification[]> {
   const { dir } = workspace;
   const { ca = '' } = await readAdminTls(dir);
   const others = clients.filter(({ name }) => name !== rootUserAndRole);
-  // A cluster that was adopted with a password need not accept root's certificate.
-  const root = (await adoptedLogin.read(dir)) === undefined ? [rootSignInProbe(dir)] : [];
-  return probeMembers(workspace, [...root, ...others.map((client) => existingClientProbe(client, ca))]);
+  const root = (await adoptedLogin.read(dir)) === undefined ? rootSignInProbe(dir) : rootLoginProbe;
+  return probeMembers(workspace, [root, ...others.map((client) => existingClientProbe(client, ca))]);
 }
 
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. */
