@@ -110,5 +110,7 @@ export function checkLockout(report: Report, now: readonly Observation[], earlie
     ({ claim, outcome }) => claim === 'client-keeps-access' && outcome !== 'confirmed',
   );
   if (doubts.some(({ subject }) => /\bapp\b/.test(subject)) || /locked out.*\bapp\b/.test(report.messages)) return;
+  // A certificate does not show which protocol its client uses, so a warning to all such clients has to do.
+  if (lost.client.protocol === 'http' && /^warning: .*HTTP.*locked out/m.test(report.messages)) return;
   throw new Violation('access', `${report.command} gives no warning, but ${describeObservation(lost)}`);
 }

@@ -1,27 +1,43 @@
 // Adopting the cluster, and enabling its auth.
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Violation } from '../violation.js';
 import { runCommand } from './commands.js';
+import type { HandMadeCluster } from './hand-made.js';
 import { afterAdoption, hasCaKey, type Operation, rarely } from './operation.js';
 import type { World } from './world.js';
 
-/** Exit code 2 reports unsafe settings. */
+/** A copy of ca.crt with the root appended, as the hint of `adopt` asks for. */
+async function writeChain({ pki, serverCa, rootCa }: HandMadeCluster): Promise<string> {
+  const chain = join(pki, 'chain.crt');
+  await writeFile(chain, Buffer.concat([await readFile(serverCa), await readFile(rootCa)]));
+  return chain;
+}
+
+/** After a refusal, the administrator removes its possible reasons, and the command has to work. */
 export async function adopt(world: World): Promise<void> {
   const { cluster } = world;
   const { args, environment } = cluster.adoption();
+  // Exit code 2 reports unsafe settings.
   const expectation = { codes: [2], ...(environment.QUORATE_PASSWORD !== undefined && { environment }) };
-  const report = await runCommand(world, args, { ...expectation, refusal: world.silent().length > 0 ? 'may' : 'no' });
-  if (report === undefined) {
+  const givesKey = args.includes('--ca-key');
+  const lacksRoot = givesKey && cluster.setup.ca === 'issuing';
+  const refusal = lacksRoot || world.silent().length > 0 ? 'may' : 'no';
+  if ((await runCommand(world, args, { ...expectation, refusal })) === undefined) {
     await cluster.resume();
-    await runCommand(world, args, { ...expectation, refusal: 'no' });
+    const caFile = lacksRoot ? await writeChain(cluster) : cluster.serverCa;
+    await runCommand(world, args.with(args.indexOf('--cacert') + 1, caFile), { ...expectation, refusal: 'no' });
   }
   world.isAdopted = true;
-  world.hasCaKey = args.includes('--ca-key');
+  world.hasCaKey = givesKey;
 }
 
 async function importCa(world: World): Promise<void> {
-  const { certificate, key } = world.cluster.clientCa;
-  const refusal = world.hasCaKey ? 'may' : 'no';
-  if ((await runCommand(world, ['cert', 'ca-import', certificate, key], { refusal })) === undefined) return;
+  const { clientCa, rootCa, setup } = world.cluster;
+  const args = ['cert', 'ca-import', clientCa.certificate, clientCa.key];
+  const report = await runCommand(world, args, { refusal: world.hasCaKey || setup.ca === 'issuing' ? 'may' : 'no' });
+  if (report === undefined && world.hasCaKey) return;
+  if (report === undefined) await runCommand(world, [...args, '--root', rootCa], { refusal: 'no' });
   world.hasCaKey = true;
   await runCommand(world, ['apply'], { refusal: 'no', scope: /^(user|role) root$/ });
 }

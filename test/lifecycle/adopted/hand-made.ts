@@ -50,6 +50,8 @@ export class HandMadeCluster {
   readonly serverCa: string;
   /** Its key, in a folder that Quorate is not told about. */
   readonly serverCaKey: string;
+  /** With `ca: 'issuing'`, the certificate of the root above it, in such a folder too. */
+  readonly rootCa: string;
   /** The CA that signs clients. If its key is `missing`, it is in a folder that Quorate is not told about. */
   readonly clientCa: { readonly certificate: string; readonly key: string };
   /** The administrator, who is root. With auth by password, the common name is `admin`, which is no user. */
@@ -77,6 +79,7 @@ export class HandMadeCluster {
     this.crlFile = join(this.pki, 'clients.crl');
     this.serverCa = join(this.pki, 'ca.crt');
     this.serverCaKey = join(folder, 'vault', setup.ca === 'separate' ? 'servers' : 'clients', 'ca.key');
+    this.rootCa = join(folder, 'vault/root/ca.crt');
     const clientCa = join(this.pki, setup.ca === 'separate' ? 'client-ca' : 'ca');
     this.clientCa = {
       certificate: `${clientCa}.crt`,
@@ -221,6 +224,9 @@ export class HandMadeCluster {
     member.child = spawn('etcd', this.#arguments(at), { stdio: ['ignore', 'ignore', 'pipe'] });
     member.child.stderr?.on('data', (chunk: Buffer) => {
       member.log = `${member.log}${chunk}`.slice(-maxLogLength);
+    });
+    member.child.on('exit', (code, signal) => {
+      member.log += `[exit ${code ?? signal}]\n`;
     });
     member.state = 'running';
   }

@@ -56,8 +56,10 @@ export const handOperations = {
     async run(world) {
       const hadCertificate = world.hasCaKey || world.cluster.adoption().args.includes('--cert');
       await world.cluster.restart({ certificates: 'required' });
-      if (world.isAdopted && !hadCertificate) await adopt(world);
-      return undefined;
+      if (!world.isAdopted || hadCertificate) return;
+      // Only a new adoption gives Quorate a certificate without the CA's key.
+      await rm(world.operator.dir, { recursive: true });
+      await adopt(world);
     },
   },
   'read-crl': {

@@ -1,0 +1,12 @@
+import { judge } from '../../judges.js';
+import { expectToPass } from '../trials.js';
+import type { WrittenSequence } from '../written.js';
+import { adoptedClusters } from './run.js';
+
+export function testWritten(sequences: readonly WrittenSequence[]): void {
+  for (const { title, text } of sequences)
+    judge('etcd', 'etcdctl', 'curl', 'openssl').serial(title, async (t) => {
+      t.timeout(1_200_000);
+      await expectToPass(t, adoptedClusters, adoptedClusters.parse(text));
+    });
+}
