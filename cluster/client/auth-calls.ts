@@ -41,7 +41,7 @@ export class AuthClient {
       return { enabled: response.enabled, revision: authRevision(int64ToNumber(response.authRevision)) };
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      if (error.code === 'user-empty' || error.code === 'permission-denied') return { enabled: true };
+      if (['user-empty', 'user-not-found', 'permission-denied'].includes(error.code)) return { enabled: true };
       if (error.code !== 'unimplemented') throw error;
     }
     return { enabled: await this.#enabledByRefusal(options) };

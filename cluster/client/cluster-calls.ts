@@ -50,6 +50,9 @@ export interface Login {
 /** A request that fails with one of these was not executed, and needs a new token. */
 const signInCodes: ReadonlySet<ClusterErrorCode> = new Set(['user-empty', 'invalid-auth-token', 'auth-old-revision']);
 
+/** etcd 3.5 reports `user-not-found` for a certificate whose name is no user. */
+const deniedCodes: ReadonlySet<ClusterErrorCode> = new Set(['permission-denied', 'user-not-found']);
+
 /** A change of users or roles outdates signed tokens, and concurrent requests may make several. */
 const maxSignIns = 5;
 
@@ -117,7 +120,7 @@ export class FailoverCaller {
         return await call();
       } catch (error) {
         if (login === undefined || signIns === maxSignIns || !(error instanceof ClusterError)) throw error;
-        const isOutranked = login.outranksCertificate && token === undefined && error.code === 'permission-denied';
+        const isOutranked = login.outranksCertificate && token === undefined && deniedCodes.has(error.code);
         if (!isOutranked && !signInCodes.has(error.code)) throw error;
         if (this.token === token || this.token === undefined) await this.#signIn(login, options);
       }

@@ -9,12 +9,11 @@ import { readPassword } from '../workspace/passwords.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
 import { planFacts } from './desired/facts.js';
 import { openDirSite } from './dir-site.js';
-import { AuthUndoneError, enableAuth, settleAuth } from './enable-auth.js';
+import { enableAuth, recordAdditions, settleAuth } from './enable-auth.js';
 import { recordDeclaredAccess } from './ever-declared.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
-import { applyAccess } from './reconcile.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
-import { flattenPhases, planAccessPhases } from './steps.js';
+import { flattenPhases } from './steps.js';
 import { type AccessChangeSet, applyAccessChange, planAccessChange } from './sync.js';
 
 interface BootstrapOptions {
@@ -50,14 +49,13 @@ export async function bootstrapUsersAndRoles(
     ...formatAccessSteps(flattenPhases(change.phases), change.facts.store),
   ];
   for (const line of done) announce(line);
+  const startsAuth = enablesAuth && !(await auth.status({ signal })).enabled;
+  if (startsAuth) await recordAdditions(dir, flattenPhases(change.phases));
   await applyAccessChange(site, change, passwords);
   const last: string[] = [];
-  if (enablesAuth && !(await auth.status({ signal })).enabled) {
+  if (startsAuth) {
     if (signal.aborted) throw new WizardError('cancelled', 'interrupted before auth was enabled', { hint: resumeHint });
-    await enableAuth(client, { plan, dir, signal }).catch(async (error: unknown) => {
-      if (error instanceof AuthUndoneError) await undoAdditions(client, change, signal);
-      throw error;
-    });
+    await enableAuth(client, { plan, dir, signal });
     last.push('enabled auth');
   }
   last.push(
@@ -66,14 +64,6 @@ export async function bootstrapUsersAndRoles(
   for (const line of last) announce(line);
   if (isRestored) await recordAccessReconciled(dir);
   return [...done, ...last];
-}
-
-/** Leaves the store as it was. A root without a password would also keep the administrator from adding one with it. */
-function undoAdditions({ auth }: EtcdClient, { facts, target }: AccessChangeSet, signal: AbortSignal): Promise<void> {
-  const phases = planAccessPhases(target, facts.store).map((phase) =>
-    phase.map((chain) => chain.filter(({ does }) => does === 'delete-user' || does === 'delete-role')),
-  );
-  return applyAccess({ auth, phases, signal, passwordOf: async () => undefined, progress: () => {} });
 }
 
 /** Read before the first step, so that a missing file changes nothing. @throws WizardError `files-refused` */

@@ -2,6 +2,7 @@
 // is disabled no request shows that. Root has no password, so enabling auth there would lock everyone out.
 
 import { join } from 'node:path';
+import * as z from 'zod';
 import { ClusterError, type EtcdClient, hasCode } from '#cluster';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors/errors.js';
@@ -20,7 +21,9 @@ import { connectToMembers, readAdminTls } from '../store/client.js';
 import { type AdminLogin, fallbackLogin } from '../workspace/admin-login.js';
 import { kitFiles, stateFile } from '../workspace/layout.js';
 import { generatePassword } from '../workspace/passwords.js';
-import { deleteUser } from './reconcile.js';
+import { StateSection } from '../workspace/state.js';
+import { applyAccess, deleteUser } from './reconcile.js';
+import type { AccessStep } from './steps.js';
 
 const fallbackUser = 'quorate-enabling-auth';
 
@@ -88,20 +91,42 @@ async function disableAuth(target: ProbeTarget, { user, password }: AdminLogin):
   }
 }
 
-/** Auth was enabled, and disabled again. */
-export class AuthUndoneError extends WizardError {
-  constructor(signIns: readonly Verification[]) {
-    const worst = summarizeVerifications(signIns).at(-1);
-    const hint =
-      worst?.outcome === 'refuted' ? worst.hint : `start the members, then run ${command('bootstrap')} again`;
-    super('unverified', `auth stays disabled, because root could not sign in: ${worst?.text}`, { hint });
-  }
+/** The users and roles that were added only so that auth could be enabled. */
+const additions = new StateSection(
+  'addedForAuth',
+  z.object({ users: z.array(z.string()), roles: z.array(z.string()) }),
+);
+
+/** Call it before the steps are taken. Those of an interrupted run stay recorded. */
+export function recordAdditions(dir: string, steps: readonly AccessStep[]): Promise<void> {
+  const users = steps.flatMap((step) => (step.does === 'add-user' ? step.user : []));
+  const roles = steps.flatMap((step) => (step.does === 'add-role' ? step.role : []));
+  return additions.update(dir, (known) => ({
+    users: [...new Set([...(known?.users ?? []), ...users])],
+    roles: [...new Set([...(known?.roles ?? []), ...roles])],
+  }));
+}
+
+/** Leaves the store as it was. A root without a password would also keep the administrator from adding one with it. */
+async function undoAdditions({ auth }: EtcdClient, dir: string): Promise<void> {
+  const { users = [], roles = [] } = (await additions.read(dir)) ?? {};
+  const phases = [
+    users.map((user) => [{ does: 'delete-user', user } as const]),
+    roles.map((role) => [{ does: 'delete-role', role } as const]),
+  ];
+  await applyAccess({ auth, phases, signal: uninterruptible, passwordOf: async () => undefined, progress: () => {} });
+}
+
+function authUndoneError(signIns: readonly Verification[]): WizardError {
+  const worst = summarizeVerifications(signIns).at(-1);
+  const hint = worst?.outcome === 'refuted' ? worst.hint : `start the members, then run ${command('bootstrap')} again`;
+  return new WizardError('unverified', `auth stays disabled, because root could not sign in: ${worst?.text}`, { hint });
 }
 
 /**
  * Keeps auth enabled only if root signs in at one member, and is denied at none. Also completes an interrupted
  * `enableAuth`, and does nothing if there was none.
- * @throws AuthUndoneError · WizardError `unverified` if auth could not be disabled again
+ * @throws WizardError `unverified` if auth was disabled again, or could not be
  */
 export async function settleAuth(client: EtcdClient, target: ProbeTarget): Promise<void> {
   const login = await fallbackLogin.read(target.dir);
@@ -109,9 +134,14 @@ export async function settleAuth(client: EtcdClient, target: ProbeTarget): Promi
   const signIns = await probeMembers({ ...target, signal: uninterruptible }, [rootSignInProbe(target.dir)]);
   const outcomes = signIns.map(({ outcome }) => outcome);
   const signsIn = outcomes.includes('confirmed') && !outcomes.includes('refuted');
-  if (!signsIn) await disableAuth(target, login);
+  if (!signsIn) {
+    await disableAuth(target, login);
+    await undoAdditions(client, target.dir);
+  }
+  // After an interruption, root may have signed in only because auth is not enabled yet.
+  if (!signsIn || (await client.auth.status(patient)).enabled) await additions.write(target.dir, undefined);
   await deleteFallbackUser(client, target.dir);
-  if (!signsIn) throw new AuthUndoneError(signIns);
+  if (!signsIn) throw authUndoneError(signIns);
 }
 
 /**

@@ -7,7 +7,7 @@ import { mapConcurrent } from '../execution/concurrent.js';
 import { apiServerUser } from '../plan/applications.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { type AdminFiles, adminFiles } from '../workspace/admin-files.js';
+import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../workspace/admin-files.js';
 import { readAdminLogin } from '../workspace/admin-login.js';
 import { kitFiles } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
@@ -25,7 +25,7 @@ export const readAdminTls = async (dir: string): Promise<ClientFiles> => readTls
 async function loginOf(user: string, dir: string) {
   if (user === rootUserAndRole) {
     const login = await readAdminLogin(dir);
-    return login && { ...login, outranksCertificate: true };
+    return login && { ...login, outranksCertificate: await usesAdoptedFiles(dir) };
   }
   const password = await readPassword(join(dir, kitFiles(user).password));
   return password === undefined ? undefined : { user, password, outranksCertificate: false };

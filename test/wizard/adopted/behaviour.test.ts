@@ -55,3 +55,9 @@ test('of separate CAs, the one that members accept from clients is imported', as
   await run(0, 'user', 'add', 'ann', '--role', 'app');
   t.true(await (await handOut('ann', '/app/a'))());
 });
+
+test('a password is used where the certificate of the adoption names no user', async (t) => {
+  const { run } = await adopted(t, { auth: 'password', key: 'missing' });
+  t.regex(await run(0, 'status'), /: healthy/);
+  await run(0, 'user', 'remove', 'app', '--yes');
+});

@@ -7,6 +7,7 @@ import { importCa } from '../../certificates/ca.js';
 import { importCaHistory } from '../../certificates/earlier.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
+import { toDoctorReport } from '../../doctor/skipped.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -112,7 +113,8 @@ async function adoptStore(
     ...(await examineUnmanagedCluster(store, context)),
     ...(await openPeerPortFindings(running.members, signal)),
   ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
-  if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });
+  const { found, skipped } = toDoctorReport(unsafe);
+  if (given.json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
   else {
     terminal.result(terminal.path(path));
     printDoctorFindings(terminal, unsafe);

@@ -1,8 +1,5 @@
 // Commands that list, approve, reject and withdraw invitations and access requests.
 
-import { probeMembers } from '../../../probes/members.js';
-import { userRolesProbe } from '../../../probes/users.js';
-import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
@@ -17,6 +14,9 @@ import { observeUserAccess } from '../../../operations/users/report.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { formatEndDate, parseExpiry } from '../../../plan/until.js';
 import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../portal/decisions.js';
+import { probeMembers } from '../../../probes/members.js';
+import { userRolesProbe } from '../../../probes/users.js';
+import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
