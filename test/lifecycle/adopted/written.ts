@@ -58,4 +58,12 @@ export const longSequences: readonly WrittenSequence[] = [
     title: 'a suspended member is never verified, and no command waits for it for good',
     text: 'adopted 3 crl=own: adopt; add app; suspend 1; bootstrap; add ann password; grant ann; revoke ann; revoke-cert ann compromised; remove ann; copy-crl; add ann; resume; bootstrap; add ann',
   },
+  {
+    title: 'root signs in by password, with a certificate whose name is no user',
+    text: 'adopted 1 auth=password key=missing: adopt; grant app; ca-import; add ann; remove ann',
+  },
+  {
+    title: 'a bootstrap that is killed and then refused leaves nothing behind',
+    text: 'adopted 1 certificates=trusted: adopt; bootstrap kill@17; bootstrap kill@21; bootstrap kill@23',
+  },
 ];

@@ -1,0 +1,4 @@
+import { testWritten } from './replay.js';
+import { longSequences } from './written.js';
+
+testWritten(longSequences);
