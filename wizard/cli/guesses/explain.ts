@@ -90,8 +90,9 @@ async function explainAmbiguous(attempt: Attempt): Promise<readonly NextStep[]> 
   const { line } = attempt;
   const [verb = '', what = '', ...names] = line.words;
   const user = withFlag('--as', optionValue(line, '--as'));
+  const typedCommand = ['kv', verb];
   const onKey = (text: string, ...args: readonly string[]): NextStep =>
-    withConnection({ text, command: ['kv', verb, ...args, ...user] }, line);
+    withConnection({ text, command: [...typedCommand, ...args, ...user] }, line);
   const forKey = onKey(`for the key "${what}"`, what);
   if (what === 'keys' && verb === 'get') return [...(await advise(attempt, ['kv list'], 'get keys')), forKey];
   const keys = names.length > 0 ? names : ['KEY'];
