@@ -69,7 +69,7 @@ function summarize(group: readonly [Verification, ...Verification[]]): Summary {
   const claim = claims[first.claim](listSubjects(group));
   const texts = {
     confirmed: `verified${where}: ${claim}`,
-    unverified: `not verified${where}: ${claim} (${reasonOf(first)})`,
+    unverified: `not verified${where} that ${claim}: ${reasonOf(first)}`,
     refuted: `${reasonOf(first)}${where}`,
   };
   return { ...first, text: texts[first.outcome] };

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runHere } from '../cli/commands/quorate.js';
 import { adopted, handMade, test } from './adopted.js';
@@ -14,6 +14,7 @@ test('an etcd with passwords and server TLS only is managed with the password of
   t.true(await writes());
   await run(0, 'user', 'kit', 'ann');
 
+  t.deepEqual((await readdir(join(dir, 'users'))).sort(), ['ann', 'root']);
   t.regex(await run(1, 'user', 'add', 'app', '--role', 'app'), /a kit would need their password/);
   t.is(await cluster.etcdctl(['put', '/app/a', '1'], cluster.app), 'OK\n');
 

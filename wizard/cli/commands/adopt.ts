@@ -93,8 +93,9 @@ async function adoptStore(
   const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
   if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
   const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
-  const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external });
   const login = await tryCertificate(context, store);
+  const ignoresCertificateNames = login === 'ignored';
+  const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external, ignoresCertificateNames });
   if (ca !== undefined && given.cert !== undefined) await requireAcceptedCa(context, store, ca);
   const path = await writePlan(context, plan, store);
   await ensureFolder(join(dir, runFolder));

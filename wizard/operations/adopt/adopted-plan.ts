@@ -8,7 +8,7 @@ import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { WizardError } from '../../errors/errors.js';
 import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.js';
 import { validateKeyRange } from '../../plan/permissions.js';
-import { type EngineName, type Member, type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
+import { type EngineName, type Member, type Plan, type Role, rootUserAndRole, type User } from '../../plan/plan.js';
 import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { quoteValue } from '../../text/shown.js';
@@ -24,6 +24,8 @@ export interface RunningCluster {
   readonly engine: EngineName;
   readonly members: readonly RunningMember[];
   readonly access: UsersAndRoles;
+  /** Whether users sign in by password only. A kit without theirs would be useless. */
+  readonly ignoresCertificateNames?: boolean;
   /** Set if another tool keeps running the members. */
   readonly external?: Pick<Plan['cluster'], 'kubeadm'> | undefined;
 }
@@ -48,7 +50,8 @@ export function toPlanMembers(members: readonly RunningMember[]): Member[] {
 }
 
 /** @throws like `toPlanMembers` */
-export function buildAdoptionPlan({ name, engine, members, access, external }: RunningCluster): AdoptedPlan {
+export function buildAdoptionPlan(running: RunningCluster): AdoptedPlan {
+  const { name, engine, members, access, external } = running;
   const found = toPlanMembers(members);
   const allHere = found.length > 1 && found.every(({ host }) => isLoopback(host));
   const { declared } = toAccessDeclaration(access);
@@ -70,7 +73,7 @@ export function buildAdoptionPlan({ name, engine, members, access, external }: R
       },
       members: found,
       pki: { ...defaultPki, keyType: keyTypeIn(members) ?? defaultPki.keyType },
-      access: { roles, users },
+      access: { roles, users: running.ignoresCertificateNames ? users.map(withoutKit) : users },
     },
     leftOut: [...without('role', declared.roles, roles), ...without('user', declared.users, users)],
     lostNames: [...new Set((external ? [] : members).flatMap(certifiedNames))].filter(
@@ -78,6 +81,8 @@ export function buildAdoptionPlan({ name, engine, members, access, external }: R
     ),
   };
 }
+
+const withoutKit = (user: User): User => (user.name === rootUserAndRole ? user : { ...user, key: 'existing' });
 
 /** Whether the plan can express all of the role's permissions. */
 const isWhole = ({ name, permissions }: Role, { roles }: UsersAndRoles): boolean =>
