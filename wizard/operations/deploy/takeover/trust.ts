@@ -53,7 +53,9 @@ export function describeTrustChanges(plan: Plan, member: Member, old: OldMember,
       ),
     ...(server === undefined || isSignedBy(server, trust.signer)
       ? []
-      : [`will present a certificate of ${trust.signer.commonName} instead of ${server.issuer}: its clients have to trust ${trust.root.commonName}`]),
+      : [
+          `will present a certificate of ${trust.signer.commonName} instead of ${server.issuer}: its clients have to trust ${trust.root.commonName}`,
+        ]),
     ...names
       .filter((name) => !certified.includes(name))
       .map((name) => `will not have ${name} in its certificate: add the names that clients use to its addresses`),
