@@ -17,8 +17,8 @@ export interface StreamLimits {
   readonly alwaysAllowed: number;
 }
 
-/** Some clients, such as jetcd, open a stream for each watch. */
-export const streamLimits: StreamLimits = { perConnection: 32_768, perMember: 131_072, alwaysAllowed: 100 };
+/** Some clients, such as jetcd, open a stream for each watch. One takes about 17 KB. */
+export const streamLimits: StreamLimits = { perConnection: 32_768, perMember: 65_536, alwaysAllowed: 100 };
 
 /** For the gateway's streams, and separately for its other calls. */
 export const maxGatewayCalls = 4096;

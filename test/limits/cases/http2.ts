@@ -3,7 +3,7 @@ import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/ser
 import { callFrames, frame, opening } from '../../raw-http2.js';
 import { type Client, encode, type Outcome, outcomeOf } from '../client.js';
 import type { LimitCase } from '../limit-case.js';
-import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, spread, times } from '../loads.js';
+import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, times } from '../loads.js';
 import type { Scene } from '../scene.js';
 
 const frequentChecks = ['--grpc-keepalive-timeout=1s'];
@@ -112,9 +112,12 @@ export const http2Cases: readonly LimitCase[] = [
   },
   {
     subject: 'open streams of all connections',
-    limit: 131_072,
+    limit: 65_536,
     factors: [1.125],
-    cross: (scene, calls) => spread(scene, { calls, perConnection: 20_000 }, openWatch),
+    async cross({ connect }, count) {
+      const clients = await atOnce(4, () => connect());
+      return inBatches(count, 1000, (n) => openWatch(clients[n % clients.length] as Client));
+    },
     refusal: /^RESOURCE_EXHAUSTED too many open streams: this member/,
     log: /too many open streams/,
   },
