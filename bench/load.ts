@@ -23,10 +23,14 @@ export interface RequestOptions extends Access {
   readonly requests?: number;
   /** Compacts all revisions meanwhile, and ends when the compaction is complete. */
   readonly compacting?: boolean;
+  /** Counts failed requests, instead of ending at the first one. */
+  readonly mayFail?: boolean;
 }
 
 export interface LoadResult {
+  /** Successful ones. */
   readonly requests: number;
+  readonly failed?: number;
   readonly seconds: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -58,14 +62,17 @@ async function requestLoad(options: RequestOptions): Promise<LoadResult> {
     clients.map(async (client) => {
       for (let begin = performance.now(); begin < end && sent < requestsMax; ) {
         sent += 1;
-        await client(sent);
-        const now = performance.now();
-        latencies.push(now - begin);
-        begin = now;
+        try {
+          await client(sent);
+          latencies.push(performance.now() - begin);
+        } catch (error) {
+          if (!options.mayFail) throw error;
+        }
+        begin = performance.now();
       }
     }),
   );
-  return resultOf(latencies, start, cpuBefore);
+  return { failed: sent - latencies.length, ...resultOf(latencies, start, cpuBefore) };
 }
 
 async function compact(access: Access): Promise<void> {

@@ -1,14 +1,16 @@
 // Writers at the leader's limit for minutes, and whether the work that they create keeps up with them.
+import { randomBytes } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, converse, requestOf } from './client.js';
+import { ask, converse, type Request, requestOf } from './client.js';
 import { type Cluster, runLoad } from './clusters.js';
 import { median } from './figures.js';
 import type { LoadResult } from './load.js';
 import { type Members, withMembers } from './probes.js';
 import { anonymousMegabytes, say, secondsOf } from './processes.js';
-import { putsPerBatch, range, type Work } from './requests.js';
+import { put, putsPerBatch, range, type Work } from './requests.js';
 import { measure, type Round, type Section, sectionOf } from './section.js';
 
 interface Load {
@@ -26,13 +28,15 @@ const loads: Readonly<Record<string, Load>> = {
 const keys = 10_000;
 const backlogChanges = 100_000;
 const compactionMs = 1000;
+const maxDelayMs = 30_000;
 const oneKey = { key: Buffer.from('bench/none') };
 const allKeys = { key: Buffer.from('bench/'), rangeEnd: Buffer.from('bench0') };
 const statusRequest = requestOf('Maintenance/Status', etcdserverpb.StatusRequest.encode({}));
 
 interface Sample {
   readonly 'in use MB': number;
-  readonly 'follower ms': number;
+  readonly 'follower delay ms': number;
+  readonly 'follower get ms': number;
   readonly 'memory MB': number;
 }
 
@@ -69,18 +73,48 @@ async function catchUp(session: ClientHttp2Session, from: number, end: number): 
   }
 }
 
+/** The time from the leader's response to a put until its event arrives from a follower; 0 if that comes first. */
+async function followerDelayMs([leader, follower]: Members): Promise<number> {
+  const key = randomBytes(16);
+  const { path, frame } = requestOf('Watch/Watch', etcdserverpb.WatchRequest.encode({ createRequest: { key } }));
+  const responses = new EventEmitter();
+  const stream = converse(
+    follower.session,
+    path,
+    () => responses.emit('response'),
+    () => stream.destroy(),
+  );
+  const nextResponse = (): Promise<unknown> => once(responses, 'response', { signal: AbortSignal.timeout(maxDelayMs) });
+  const timeOf = (event: Promise<unknown>): Promise<number> => event.then(() => performance.now());
+  try {
+    stream.write(frame);
+    await nextResponse();
+    const [arrived, answered] = await Promise.all([timeOf(nextResponse()), timeOf(ask(leader.session, put(key, key)))]);
+    return Math.max(0, arrived - answered);
+  } catch (error) {
+    say(String(error));
+    return Number.POSITIVE_INFINITY;
+  } finally {
+    stream.destroy();
+  }
+}
+
 /** Compacts without waiting for the removal, as Kubernetes does, and samples all members after each compaction. */
 async function compactUntil(members: Members, end: number): Promise<readonly Sample[]> {
   const [leader, follower] = members;
   const samples: Sample[] = [];
+  // On an overloaded machine, either engine lets some requests time out.
+  const attempt = (session: ClientHttp2Session, request: Request): Promise<unknown> =>
+    ask(session, request).catch((error: unknown) => say(String(error)));
   while (performance.now() < end) {
     const pause = sleep(compactionMs);
     const { revision } = await statusOf(leader.session);
-    await ask(leader.session, requestOf('KV/Compact', etcdserverpb.CompactionRequest.encode({ revision })));
+    await attempt(leader.session, requestOf('KV/Compact', etcdserverpb.CompactionRequest.encode({ revision })));
     const statuses = await Promise.all(members.map(({ session }) => statusOf(session)));
     samples.push({
       'in use MB': Math.max(...statuses.map(({ megabytes }) => megabytes)),
-      'follower ms': 1000 * (await secondsOf(() => ask(follower.session, range(oneKey)))),
+      'follower delay ms': await followerDelayMs(members),
+      'follower get ms': 1000 * (await secondsOf(() => attempt(follower.session, range(oneKey)))),
       'memory MB': anonymousMegabytes(members.map(({ pid }) => pid)),
     });
     await pause;
@@ -93,7 +127,7 @@ function levelsOf(samples: readonly Sample[]): Round {
   const quarter = (n: number): readonly Sample[] =>
     samples.slice(Math.floor(((n - 1) * samples.length) / 4), Math.floor((n * samples.length) / 4));
   const levels: Record<string, number> = {};
-  for (const figure of ['in use MB', 'follower ms', 'memory MB'] as const) {
+  for (const figure of ['in use MB', 'follower delay ms', 'follower get ms', 'memory MB'] as const) {
     const medians = [1, 2, 3, 4].map((n) => median(quarter(n).map((sample) => sample[figure])));
     say(`${figure} by quarter: ${medians.map(Math.round).join(', ')}`);
     for (const n of [2, 4]) levels[`${figure}, Q${n}`] = medians[n - 1] ?? Number.NaN;
@@ -102,25 +136,26 @@ function levelsOf(samples: readonly Sample[]): Round {
 }
 
 /** The watch comes first, because a compaction would cancel it. It gets at most half of the time. */
-async function observe(members: Members, { changesPerRequest }: Load, seconds: number): Promise<Round> {
+async function observe(members: Members, seconds: number): Promise<Round> {
   const [{ session }] = members;
   const end = performance.now() + seconds * 1000;
   const watchEnd = end - (seconds * 1000) / 2;
-  const { revision: first } = await statusOf(session);
-  const backlog = async (): Promise<number> => ((await statusOf(session)).revision - first) * changesPerRequest;
-  while ((await backlog()) < backlogChanges && performance.now() < watchEnd) await sleep(100);
-  const caughtUp = await catchUp(session, first + 1, watchEnd);
+  const { revision: filled } = await statusOf(session);
+  while ((await statusOf(session)).revision === filled && performance.now() < watchEnd) await sleep(100);
+  const caughtUp = await catchUp(session, 1, watchEnd);
   return { 'watch catches up, s': caughtUp, ...levelsOf(await compactUntil(members, end)) };
 }
 
 const sustain = (cluster: Cluster, load: Load, seconds: number): Promise<Round> =>
   withMembers(cluster, async (members) => {
-    const access = { ...cluster.access, endpoints: [members[0].endpoint] };
+    const common = { kind: 'requests', keys, seconds, ...cluster.access, endpoints: [members[0].endpoint] } as const;
+    await runLoad({ ...common, work: 'batch', clients: 8, connections: 1, requests: backlogChanges / putsPerBatch });
     const [written, observed] = await Promise.all([
-      runLoad<LoadResult>({ kind: 'requests', ...load, ...access, keys, seconds }),
-      observe(members, load, seconds),
+      runLoad<LoadResult>({ ...common, ...load, mayFail: true }),
+      observe(members, seconds),
     ]);
-    return { 'changes/s': (written.requests * load.changesPerRequest) / written.seconds, ...observed };
+    const rate = (written.requests * load.changesPerRequest) / written.seconds;
+    return { 'changes/s': rate, 'failed writes': written.failed ?? 0, ...observed };
   });
 
 export async function measureSustained(
