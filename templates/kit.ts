@@ -139,10 +139,10 @@ const keyRow = ({ keyFile, keyIsElsewhere }: Kit): string =>
 const environmentRow = ({ environmentFile }: Kit): string =>
   `| ${markdownCode(fileName(environmentFile))} | the same settings, for this folder: ${markdownCode(`. ./${fileName(environmentFile)}`)} |`;
 
-const passwordText = ({ passwordFile }: Kit): string =>
+const passwordText = ({ passwordFile, needsPassword }: Kit): string =>
   passwordFile === undefined
     ? ''
-    : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that sign in by name and password. They still need the certificate to connect. Protect it like the key.\n\nClients of etcd's HTTP gateway, such as Patroni, need a certificate without a common name instead: ask your administrator to run ${markdownCode('quorate cert issue proxy-client NAME')}.\n`;
+    : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that sign in by name and password. ${needsPassword ? '' : 'They still need the certificate to connect. '}Protect it like the key.\n\nClients of etcd's HTTP gateway, such as Patroni, need a certificate without a common name instead: ask your administrator to run ${markdownCode('quorate cert issue proxy-client NAME')}.\n`;
 
 /** The commands that set up automatic renewal, in the kit's folder. */
 export const dailyRenewalCommands = {

@@ -166,7 +166,8 @@ const ownReasons = {
   'apply-lags': 'reads from this member wait, or return old data',
   'slow-answers': 'clients wait at least as long, and late heartbeats cause elections',
   'slow-disk': 'every write waits for the disk, and a leader with a slow disk can lose its followers',
-  'revocation-not-enforced': 'anyone who has the key can still connect, as the user that the certificate names',
+  'revocation-not-enforced':
+    'anyone who has the key can still connect, and signs in if a user has the name in the certificate',
   'auth-off': 'every client with a certificate has all permissions',
   'access-differs': 'users may have more or fewer permissions than planned',
   'user-without-certificate': 'no certificate from this CA authenticates as this user',

@@ -52,6 +52,7 @@ export async function refuseReadmission(target: RevocationTarget, names: readonl
   if (first === undefined) return;
   const verb = accepted.length > 0 ? 'is still accepted' : 'could not be tried';
   const where = membersOf(accepted.length > 0 ? accepted : unknown).join(', ');
-  const why = `a revoked certificate with that name ${verb} at ${where}, and would sign in as the new user`;
+  const when = first.claim === 'certificate-ignored' ? ' once etcd has --client-cert-auth' : '';
+  const why = `a revoked certificate with that name ${verb} at ${where}, and would sign in as the new user${when}`;
   throw refusal(first.subject, why, renderHint(await enforcementSteps(target, first.member ?? '')));
 }

@@ -19,6 +19,7 @@ import {
 import {
   isCertificateRejected,
   maxProbes,
+  membersWithoutClientCertificates,
   type Probe,
   type ProbedMember,
   type ProbeTarget,
@@ -68,15 +69,24 @@ export async function expectRejection(session: Session, plan: Plan, revoked: rea
 }
 
 /** How to make a member read the revocation list. */
-export async function enforcementSteps({ plan, dir }: ProbeTarget, member: string): Promise<readonly NextStep[]> {
+export async function enforcementSteps(target: ProbeTarget, member: string): Promise<readonly NextStep[]> {
+  const { plan, dir } = target;
   const { driver, texts } = runtimeFor(plan);
   const deliver = texts.deliver(dir);
   if (!(await driver.foreignMembers(dir)).includes(member))
     return [deliver === undefined ? { command: ['doctor'] } : { text: `to install the revocation list: ${deliver}` }];
   const crl = join(dir, pkiFolder, authorityFiles.crlDer);
-  const byHand = { text: `to reject it, give each member a copy of ${crl} as its --client-crl-file` };
+  const flags = (await asksForCertificate(target, member))
+    ? ''
+    : ', together with --client-cert-auth and --trusted-ca-file, which lock out clients without a certificate';
+  const byHand = { text: `to reject it, give each member a copy of ${crl} as its --client-crl-file${flags}` };
   const takeover = { text: 'or let Quorate take over the members', command: ['deploy'] };
   return driver.control === 'ssh' ? [byHand, takeover] : [byHand];
+}
+
+async function asksForCertificate({ plan, ...target }: ProbeTarget, member: string): Promise<boolean> {
+  const members = plan.members.filter(({ name }) => name === member);
+  return (await membersWithoutClientCertificates({ ...target, plan: { ...plan, members } })).length === 0;
 }
 
 /** Removing the user ends the access on any etcd, if auth is enabled. */
@@ -90,7 +100,7 @@ async function remedies(target: ProbeTarget, { member }: ProbedMember, user: str
   return [...enforce, { text }];
 }
 
-/** A member that accepts the certificate gives it access, unless auth is enabled and there is no user of its name. */
+/** A member that accepts the certificate gives it access, unless auth is enabled and it needs none, or has no user. */
 function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: UnconfirmedRevocation): Probe {
   const owner = subject === '' ? `serial ${serial}` : quoteIfNeeded(subject);
   return {
@@ -105,6 +115,8 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
         if (await isCertificateRejected(error, at)) return confirmed;
         throw error;
       }
+      if (authIsOn && !(await asksForCertificate(target, at.member.name)))
+        return { ...confirmed, claim: 'certificate-ignored' };
       // A certificate without a common name lets in any client that has a password.
       const hasNoUser = authIsOn && subject !== '' && (await readRolesAt(at, subject)) === undefined;
       if (hasNoUser) return { ...confirmed, claim: 'certificate-unusable' };
@@ -115,7 +127,9 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
 
 /** Whether the member has let the revoked certificate connect. */
 export const isAccepted = ({ claim, outcome }: Verification): boolean =>
-  claim === 'certificate-unusable' || (claim === 'certificate-rejected' && outcome === 'refuted');
+  claim === 'certificate-rejected'
+    ? outcome === 'refuted'
+    : ['certificate-unusable', 'certificate-ignored'].includes(claim);
 
 type Filter = (revocation: UnconfirmedRevocation) => boolean;
 

@@ -11,7 +11,9 @@ const claims = {
   'roles-apply': (subjects: string) => `the permissions of ${subjects} are in effect`,
   'certificate-rejected': (owners: string) => `the revoked certificate of ${owners} is rejected`,
   'certificate-unusable': (owners: string) =>
-    `the revoked certificate of ${owners} still connects, but has no user and so no access`,
+    `the revoked certificate of ${owners} still connects, but has no user: it reaches no key, though some etcd releases let it use leases and compact the history`,
+  'certificate-ignored': (owners: string) =>
+    `no certificate is asked for, so that of ${owners} gives no access, and only passwords count`,
   'password-ended': (users: string) => `the old password of ${users} has ended`,
   'user-removed': (users: string) => `${users} is no longer a user`,
   'root-signs-in': () => 'root signs in',

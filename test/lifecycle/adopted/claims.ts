@@ -48,6 +48,7 @@ function isTrue(
   switch (verification.claim) {
     case 'certificate-rejected':
       return every(ends, ({ connects }) => !connects);
+    case 'certificate-ignored':
     case 'certificate-unusable':
       return every(ends, ({ revocationFails }) => !revocationFails);
     case 'client-keeps-access': {

@@ -18,6 +18,12 @@ test('an etcd with passwords and server TLS only is managed with the password of
   t.regex(await run(1, 'user', 'add', 'app', '--role', 'app'), /a kit would need their password/);
   t.is(await cluster.etcdctl(['put', '/app/a', '1'], cluster.app), 'OK\n');
 
+  await run(0, 'user', 'add', 'bob', '--role', 'app');
+  const leakedWrites = await handOut('bob', '/app/a');
+  t.regex(await run(0, 'cert', 'revoke', 'bob', '--reason', 'key-compromise', '--yes'), /only passwords count/);
+  t.false(await leakedWrites());
+  t.notRegex(await run(0, 'status'), /revoked certificate/);
+
   await cluster.etcdctl(['user', 'add', 'boss:changed']);
   await cluster.etcdctl(['user', 'grant-role', 'boss', 'root']);
   await runHere(['adopt', '--user', 'boss', '--dir', dir], 0, { QUORATE_PASSWORD: 'changed' });

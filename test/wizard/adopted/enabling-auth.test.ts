@@ -48,3 +48,12 @@ test('bootstrap names a role that was granted by hand, instead of taking it for 
   await cluster.etcdctl(['user', 'grant-role', 'app', 'root']);
   t.regex(await run(0, 'bootstrap'), /the store grants more than the plan to user app \(role root\)/);
 });
+
+test('a client that has a gateway certificate is not reported as keeping access', async (t) => {
+  const { run } = await adopted(t, { auth: 'off', client: 'http' });
+  await run(0, 'user', 'add', 'app', '--readwrite', '/app/', '--password');
+  await run(0, 'cert', 'issue', 'proxy-client', 'app-gateway');
+  const said = await run(0, 'bootstrap', '--yes');
+  t.regex(said, /locked out until it has a new password and certificate: app .*configure app with/s);
+  t.notRegex(said, /app keeps access/);
+});

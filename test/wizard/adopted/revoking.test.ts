@@ -41,7 +41,7 @@ test("a removed user's name is refused while their certificate would sign in", a
     'n0 certificate-unusable confirmed',
     'n0 user-removed confirmed',
   ]);
-  t.deepEqual(unenforced(await json(0, 'status')), ['info']);
+  t.deepEqual(unenforced(await json(0, 'status')), ['warning']);
 
   t.regex(await run(1, 'user', 'add', 'bob', '--role', 'app'), /the name bob can't be used again/);
   const without = await readFile(join(dir, 'quorate.yaml'), 'utf8');

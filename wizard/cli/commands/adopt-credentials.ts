@@ -42,7 +42,7 @@ export async function readCa(context: Context, { cacert, caKey }: Options<'adopt
   // The file may have the CAs of servers and of clients.
   const own = ca.certificates.find((each) => keyMatchesCertificate(key, each)) ?? ca.certificates[0];
   const certificates = [own, ...ca.certificates.filter((each) => each !== own)] as const;
-  if (issuersOf(own, certificates) === undefined) {
+  if (own.isAuthority && issuersOf(own, certificates) === undefined) {
     const hint = `append the certificates of ${quoteValue(own.issuer)} and the CAs above it to a copy of the file, and use that; or omit --ca-key`;
     throw new PkiError(
       'authority-refused',

@@ -36,6 +36,8 @@ export async function connectionHint(
 ): Promise<string | undefined> {
   if (message.includes('is not for this host')) return serverNameHint(context, given);
   if (message.includes('certificate has expired')) return expiredCertificatesHint(existing);
+  if (message.includes('not issued by') && given.cacert === undefined)
+    return "add --cacert with the cluster's CA certificate";
   if (code === 'user-empty')
     return `this etcd signs users in by password: export ${passwordVariable} with root's, and add --user root`;
   if (/refused the client certificate|closed the connection/.test(message) && given.caKey !== undefined)

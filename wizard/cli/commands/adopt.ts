@@ -113,7 +113,11 @@ async function adoptStore(
   const unsafe = dedupeAndSortFindings([
     ...(await examineUnmanagedCluster(store, context)),
     ...(await openPeerPortFindings(running.members, signal)),
-  ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients) } : found));
+  ]).map((found) =>
+    found.code === 'auth-off'
+      ? { ...found, hint: enableAuthHint(clients.filter(({ name }) => !names.includes(name))) }
+      : found,
+  );
   const { found, skipped } = toDoctorReport(unsafe);
   if (given.json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
   else {

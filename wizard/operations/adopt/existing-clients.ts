@@ -2,7 +2,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Certificate, PkiError, pathExists, readCertificates, readClientFiles, readText } from '#pki';
+import { type Certificate, listFolder, PkiError, pathExists, readCertificates, readClientFiles, readText } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../certificates/earlier.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
@@ -13,6 +13,7 @@ import { tlsHandshake } from '../../store/handshake.js';
 import { adminFiles } from '../../workspace/admin-files.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
+import { issuedFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -78,6 +79,15 @@ export async function findExistingClients(
   const examined: ExistingClient[] = [];
   for (const client of clients) examined.push(await examineClient(workspace, client, served));
   return examined;
+}
+
+/** The clients that have a certificate for the HTTP gateway, from an earlier `bootstrap` or by its hint. */
+export async function findHttpClients(
+  { dir }: Workspace,
+  clients: readonly KnownClient[],
+): Promise<ReadonlySet<string>> {
+  const issued = await listFolder(join(dir, issuedFolder('proxy-client')));
+  return new Set(clients.map(({ name }) => name).filter((name) => issued.includes(`${name}-gateway.crt`)));
 }
 
 /** The user that an existing client is to get. */

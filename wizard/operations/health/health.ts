@@ -2,6 +2,7 @@ import type { LiveAccess } from '../../access/drift.js';
 import type { InventoryEntry } from '../../certificates/inventory/entry.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import type { Finding } from '../../errors/finding.js';
+import type { Hint } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
 import type { PendingChange } from '../../runtime/runtime.js';
@@ -32,6 +33,8 @@ export interface ClusterHealth {
   readonly openConnections: readonly OpenConnections[];
   /** The revocations that were not confirmed before, as the serving members treat them now. */
   readonly revocations?: readonly Verification[];
+  /** How to make the members that accept a revoked certificate reject it. */
+  readonly enforcement?: Hint | undefined;
   /** Whether enabling auth could lock out a Kubernetes API server. */
   readonly servesKubernetesWithoutAuth: boolean;
   readonly unfinishedRecovery: string | undefined;

@@ -11,7 +11,7 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { mapConcurrent, successfulResults } from '../../execution/concurrent.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
-import { probeRevocations } from '../../probes/revocations.js';
+import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
 import { savedBackups } from '../../store/backup-files.js';
 import { servesKubernetes, withRootClient } from '../../store/client.js';
 import { responseTimeoutMs } from '../../store/health.js';
@@ -120,16 +120,18 @@ async function observeMembers(
   const reachable = { ...plan, members: serving };
   const access = serving.length > 0 ? await readLiveAccess(reachable, dir, signal) : undefined;
   const known = access !== undefined && 'facts' in access ? access : undefined;
+  const hasUser = ({ subject }: { readonly subject: string }): boolean =>
+    known?.facts.store.users.has(subject) === true;
+  const revocations = await probeRevocations({ ...workspace, plan: reachable }, hasUser);
+  const accepting = revocations.find(({ claim }) => claim === 'certificate-unusable')?.member;
   return {
     report,
     access,
     openConnections: known
       ? await findOpenConnections(reachable, workspace, { ...known.facts, authIsOn: known.authIsOn })
       : [],
-    revocations: await probeRevocations(
-      { ...workspace, plan: reachable },
-      ({ subject }) => known?.facts.store.users.has(subject) === true,
-    ),
+    revocations,
+    enforcement: accepting === undefined ? undefined : await enforcementSteps(workspace, accepting),
     servesKubernetesWithoutAuth: known?.authIsOn === false && (await hasKubernetesData(workspace)),
     unfinishedRecovery: await findUnfinishedRecovery(plan, workspace),
     waitingRequests:

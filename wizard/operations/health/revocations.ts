@@ -1,24 +1,19 @@
 // Revocations that a member does not enforce. Pure.
 
-import {
-  type DoctorFinding,
-  doctorAdvisoryFinding,
-  doctorErrorFinding,
-  doctorInfoFinding,
-} from '../../doctor/finding.js';
-import { isAccepted } from '../../probes/revocations.js';
-import { summarizeVerifications } from '../../probes/verification.js';
+import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding } from '../../doctor/finding.js';
+import { summarizeVerifications, type Verification } from '../../probes/verification.js';
 import { type Health, ifReadable } from './health.js';
 
 const code = 'revocation-not-enforced';
 
+/** Where no client needs a certificate, a revoked one makes no difference. */
+const isProblem = ({ claim, outcome }: Verification): boolean =>
+  outcome !== 'confirmed' || claim === 'certificate-unusable';
+
 export function revocationProblems({ cluster }: Health): DoctorFinding[] {
-  const open = (ifReadable(cluster)?.revocations ?? []).filter(
-    (each) => each.outcome !== 'confirmed' || isAccepted(each),
-  );
-  return summarizeVerifications(open).map((summary) => {
+  const { revocations = [], enforcement } = ifReadable(cluster) ?? {};
+  return summarizeVerifications(revocations.filter(isProblem)).map((summary) => {
     if (summary.outcome === 'refuted') return doctorErrorFinding(code, 'the cluster', summary.text, summary.hint);
-    if (summary.outcome === 'unverified') return doctorAdvisoryFinding(code, 'the cluster', summary.text);
-    return doctorInfoFinding(code, 'the cluster', summary.text, 'do not create a user with that name');
+    return doctorAdvisoryFinding(code, 'the cluster', summary.text, enforcement);
   });
 }

@@ -11,6 +11,7 @@ import {
   type ClientUser,
   type ExistingClient,
   findExistingClients,
+  findHttpClients,
   planClientUsers,
   roleNameOf,
 } from '../../../operations/adopt/existing-clients.js';
@@ -62,7 +63,7 @@ function printProspect(
   else if (usesHttp) terminal.warn(`locked out until it has a new password and certificate: ${who}, ${as}`);
   else if (roles.length > 0) terminal.say(`keeps access over gRPC: ${who}, ${as}`);
   else if (client.state === 'valid') terminal.warn(`would be locked out: ${who}`);
-  else terminal.warn(`would be locked out: ${who}, if a client uses it; members need no user`);
+  else terminal.say(`gets no user, as a member needs none: ${who}`);
 }
 
 /** @throws WizardError `answer-refused` without a terminal, `cancelled` */
@@ -76,9 +77,9 @@ async function requireConsent({ terminal }: Context): Promise<void> {
     throw new WizardError('cancelled', 'cancelled: auth is still disabled', { hint });
 }
 
-async function prepareHttpClient(context: Context, name: string): Promise<void> {
+async function prepareHttpClient(context: Context, name: string, isPrepared: boolean): Promise<void> {
   const { terminal, dir } = context;
-  await context.run(['cert', 'issue', 'proxy-client', `${name}-gateway`]);
+  if (!isPrepared) await context.run(['cert', 'issue', 'proxy-client', `${name}-gateway`]);
   const password = terminal.path(join(dir, kitFiles(name).password));
   const folder = terminal.path(join(dir, issuedFolder('proxy-client')));
   terminal.say(
@@ -116,12 +117,13 @@ export async function reviewLockout(
     const user = users.get(client.name);
     return user === undefined ? clientRoles(client, live, declared) : [roleNameOf(user)];
   };
-  const usesHttp = ({ name }: ExistingClient): boolean => users.get(name)?.usesHttp === true;
+  const prepared = await findHttpClients(workspace, clients);
+  const usesHttp = ({ name }: ExistingClient): boolean => users.get(name)?.usesHttp ?? prepared.has(name);
 
   terminal.say('with auth enabled, a client needs a user with the common name of its certificate, and a role');
   for (const client of clients) printProspect(context, client, rolesOf(client), usesHttp(client));
   terminal.say(`there may be other clients; to check their certificates: ${command('bootstrap --clients PATH…')}`);
-  if (users.size === 0)
+  if (users.size + prepared.size === 0)
     terminal.warn(
       `a client of the HTTP API, such as Patroni or APISIX, is locked out unless it has a password and a certificate without a common name: ${command('user add NAME --role ROLE --password')} and ${command('cert issue proxy-client NAME-gateway')}`,
     );
@@ -132,6 +134,6 @@ export async function reviewLockout(
   if (given.yes !== true) await requireConsent(context);
 
   await planClientUsers(workspace, [...users.values()]);
-  for (const { name } of clients.filter(usesHttp)) await prepareHttpClient(context, name);
+  for (const { name } of clients.filter(usesHttp)) await prepareHttpClient(context, name, prepared.has(name));
   return clients.filter((client) => canGetUser(client) && rolesOf(client).length > 0 && !usesHttp(client));
 }
