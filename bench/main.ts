@@ -21,6 +21,7 @@ import { measureKubernetes } from './kubernetes.js';
 import { measureLarge } from './large.js';
 import { measureLists } from './lists.js';
 import { measureNeighbours } from './neighbours.js';
+import { measureOnboarding } from './onboarding.js';
 import { measurePeople } from './people.js';
 import { memoryMegabytes, say } from './processes.js';
 import { conditions, writeTables } from './readme.js';
@@ -46,6 +47,8 @@ const { values: options } = parseArgs({
     minutes: { type: 'string' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
+    /** For the section `onboarding`: the dist/bundle/main.js of another build to compare with. */
+    baseline: { type: 'string' },
     /** Sections that start a cluster of each engine start only this one. */
     engine: { type: 'string' },
     /** Puts the tables into bench/README.md. */
@@ -139,6 +142,10 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     'One run',
     async () => measureKubernetes(await beginFresh(), Number(options.megabytes), Number(options.minutes ?? 20)),
   ],
+  onboarding: [
+    `Medians of ${rounds} rounds`,
+    async () => measureOnboarding(await beginFresh(), rounds, options.baseline),
+  ],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
   backup: ['One run', () => measureBackup(folder)],
@@ -148,7 +155,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
 };
 
-const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes N] [--users 1000] [--engine included] [--write]
+const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes N] [--users 1000] [--baseline MAIN.JS] [--engine included] [--write]
 loads: ${Object.keys(loads).join('; ')}
 `;
 
