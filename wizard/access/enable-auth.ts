@@ -37,11 +37,11 @@ const clientCertAuthHint = (): string =>
   `restart every member with --client-cert-auth and --trusted-ca-file, then run ${command('bootstrap')} again`;
 
 /** Uses the certificate alone: root's usual connection would fall back to a password. */
-export const rootSignInProbe = (dir: string): Probe => ({
+export const rootSignInProbe: Probe = {
   statement: { claim: 'root-signs-in', subject: rootUserAndRole },
-  async run({ member, call }) {
+  async run({ member, tls, call }) {
     try {
-      await withNewConnection(member, await readAdminTls(dir), ({ auth }) => auth.userList(call));
+      await withNewConnection(member, tls, ({ auth }) => auth.userList(call));
       return confirmed;
     } catch (error) {
       if (!isDenial(error)) throw error;
@@ -49,7 +49,7 @@ export const rootSignInProbe = (dir: string): Probe => ({
       return refuted(`root's certificate is denied (${error.message})`, [{ command: ['doctor'] }]);
     }
   },
-});
+};
 
 /** Refuses early where the outcome is known, so that clients are not interrupted. @throws WizardError `unverified` */
 export async function requireClientCertificates(target: ProbeTarget): Promise<void> {
@@ -131,7 +131,7 @@ function authUndoneError(signIns: readonly Verification[]): WizardError {
 export async function settleAuth(client: EtcdClient, target: ProbeTarget): Promise<void> {
   const login = await fallbackLogin.read(target.dir);
   if (login === undefined) return;
-  const signIns = await probeMembers({ ...target, signal: uninterruptible }, [rootSignInProbe(target.dir)]);
+  const signIns = await probeMembers({ ...target, signal: uninterruptible }, [rootSignInProbe]);
   const outcomes = signIns.map(({ outcome }) => outcome);
   const signsIn = outcomes.includes('confirmed') && !outcomes.includes('refuted');
   if (!signsIn) {

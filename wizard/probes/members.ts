@@ -1,10 +1,10 @@
 // Runs a probe at each member, on a connection to that member alone.
 
 import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
-import { PkiError } from '#pki';
+import { type ClientFiles, PkiError } from '#pki';
 import { successfulResults } from '../execution/concurrent.js';
 import { type Member, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { connectAs, connectToMembers, readAdminTls } from '../store/client.js';
+import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../store/client.js';
 import type { Session } from '../workspace/session.js';
 import { type Outcome, type Statement, unverified, type Verification } from './verification.js';
 
@@ -17,6 +17,8 @@ export interface ProbedMember {
   readonly member: Member;
   /** Connected to this member only. */
   readonly root: EtcdClient;
+  /** Root's certificate and key, and the CAs that verify the member. */
+  readonly tls: ClientFiles;
   /** For every request of the probe. */
   readonly call: CallOptions & { readonly signal: AbortSignal };
 }
@@ -88,8 +90,12 @@ function asUnverified(error: unknown, signal: AbortSignal): Outcome {
   throw error;
 }
 
-async function probeMember(target: ProbeTarget, member: Member, probes: readonly Probe[]): Promise<Verification[]> {
-  const { plan, dir, signal } = target;
+async function probeMember(
+  member: Member,
+  kit: Promise<LoadedKit>,
+  probes: readonly Probe[],
+  signal: AbortSignal,
+): Promise<Verification[]> {
   const call = { signal, timeoutMs };
   const resultOf = (probe: Probe, outcome: Outcome): Verification => ({
     ...probe.statement,
@@ -98,10 +104,11 @@ async function probeMember(target: ProbeTarget, member: Member, probes: readonly
   });
   let root: EtcdClient | undefined;
   try {
-    root = await connectAs(rootUserAndRole, { ...plan, members: [member] }, dir);
+    const { tls, connect } = await kit;
+    root = await connect([member]);
     // A member that does not respond costs one timeout, however many probes there are.
     await tryRead(root, call);
-    const at = { member, root, call };
+    const at = { member, root, tls, call };
     const run = (probe: Probe): Promise<Outcome> => probe.run(at).catch((error) => asUnverified(error, signal));
     return await Promise.all(probes.map(async (probe) => resultOf(probe, await run(probe))));
   } catch (error) {
@@ -114,9 +121,11 @@ async function probeMember(target: ProbeTarget, member: Member, probes: readonly
 
 /** Runs the probes at all members in parallel. Those beyond the limit are unverified. */
 export async function probeMembers(target: ProbeTarget, probes: readonly Probe[]): Promise<readonly Verification[]> {
-  if (probes.length === 0) return [];
+  const { plan, dir, signal } = target;
+  if (probes.length === 0 || plan.members.length === 0) return [];
+  const kit = loadKit(rootUserAndRole, dir);
   const tried = probes.slice(0, maxProbes);
-  const results = await Promise.all(target.plan.members.map((member) => probeMember(target, member, tried)));
+  const results = await Promise.all(plan.members.map((member) => probeMember(member, kit, tried, signal)));
   const skipped = unverified(`only ${maxProbes} are tried at once`);
   return [...results.flat(), ...probes.slice(maxProbes).map(({ statement }) => ({ ...statement, ...skipped }))];
 }

@@ -5,7 +5,6 @@ import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
 import { command, type Hint, type NextStep } from '../errors/hints.js';
 import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { readAdminTls } from '../store/client.js';
 import { quoteIfNeeded } from '../text/shown.js';
 import { withDirAuthority, withDirLedger } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
@@ -106,10 +105,10 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
   return {
     statement: { claim: 'certificate-rejected', subject: subject || serial, serial },
     async run(at) {
-      const { ca = '' } = await readAdminTls(target.dir);
+      const tls = { ...at.tls, cert, key };
       let authIsOn: boolean;
       try {
-        const read = await withNewConnection(at.member, { ca, cert, key }, (client) => tryRead(client, at.call));
+        const read = await withNewConnection(at.member, tls, (client) => tryRead(client, at.call));
         authIsOn = read !== 'allowed';
       } catch (error) {
         if (await isCertificateRejected(error, at)) return confirmed;
@@ -133,27 +132,36 @@ export const isAccepted = ({ claim, outcome }: Verification): boolean =>
 
 type Filter = (revocation: UnconfirmedRevocation) => boolean;
 
-/** Tries the unconfirmed revocations, and changes nothing. @param first those that matter most, if there are many */
-export async function probeRevocations(target: RevocationTarget, first: Filter): Promise<readonly Verification[]> {
+/**
+ * Tries the unconfirmed revocations, and changes nothing.
+ * @param first those that matter most, if there are many
+ * @param more other probes, which share the connections
+ */
+export async function probeRevocations(
+  target: RevocationTarget,
+  first: Filter,
+  more: readonly Probe[] = [],
+): Promise<readonly Verification[]> {
   const all = await readUnconfirmedRevocations(target.dir, target.now());
   const others = all.filter((each) => !first(each));
   const preferred = all.filter(first);
-  const tried = [...preferred, ...others.slice(0, Math.max(0, maxProbes - preferred.length))];
-  return probeMembers(
-    target,
-    tried.map((each) => revocationProbe(target, each)),
-  );
+  const tried = [...preferred, ...others.slice(0, Math.max(0, maxProbes - more.length - preferred.length))];
+  return probeMembers(target, [...more, ...tried.map((each) => revocationProbe(target, each))]);
 }
 
-/** Like `probeRevocations`, and forgets those that every member enforces. Needs DIR's lock. @returns only the wanted ones */
-export async function confirmRevocations(target: RevocationTarget, wanted: Filter): Promise<readonly Verification[]> {
+/** Like `probeRevocations`, and forgets those that every member enforces. Needs DIR's lock. @returns the wanted ones, and `more` */
+export async function confirmRevocations(
+  target: RevocationTarget,
+  wanted: Filter,
+  more: readonly Probe[] = [],
+): Promise<readonly Verification[]> {
   const { dir, now } = target;
   const serials = new Set((await readUnconfirmedRevocations(dir, now())).filter(wanted).map(({ serial }) => serial));
-  const results = await probeRevocations(target, wanted);
+  const results = await probeRevocations(target, wanted, more);
   const isEnforced = (serial: string): boolean => {
     const own = results.filter((each) => each.serial === serial);
     return own.length > 0 && own.every((each) => each.outcome === 'confirmed' && !isAccepted(each));
   };
   await updateUnconfirmedRevocations(dir, now(), (present) => present.filter(({ serial }) => !isEnforced(serial)));
-  return results.filter(({ serial }) => serials.has(serial ?? ''));
+  return results.filter(({ serial }) => serial === undefined || serials.has(serial));
 }

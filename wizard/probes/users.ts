@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { type EtcdClient, hasCode } from '#cluster';
 import { arePermissionsEqual, type EffectivePermissions, readFirstKey, readRolePermissions } from '../access/rights.js';
 import type { Hint } from '../errors/hints.js';
-import { connectAs } from '../store/client.js';
+import { type LoadedKit, loadKit } from '../store/client.js';
 import { quoteIfNeeded } from '../text/shown.js';
 import { kitFiles } from '../workspace/layout.js';
 import { readPassword } from '../workspace/passwords.js';
-import { isCertificateRejected, isDenial, type Probe, type ProbedMember, type ProbeTarget } from './members.js';
+import { isCertificateRejected, isDenial, type Probe, type ProbedMember } from './members.js';
 import { confirmed, type Outcome, refuted, unverified } from './verification.js';
 
 const doctor: Hint = [{ command: ['doctor'] }];
@@ -47,19 +47,20 @@ async function tryPassword({ root, call }: ProbedMember, name: string, password:
 }
 
 /** Tries the user's kit in DIR. */
-export const kitProbe = ({ plan, dir }: ProbeTarget, name: string): Probe => ({
-  statement: { claim: 'kit-works', subject: name },
-  async run(at) {
-    const client = await connectAs(name, { ...plan, members: [at.member] }, dir);
-    try {
-      const outcome = await trySignIn(client, at, { name, what: `the kit of ${name}`, hint: doctor });
+export function kitProbe(dir: string, name: string): Probe {
+  let kit: Promise<LoadedKit> | undefined;
+  return {
+    statement: { claim: 'kit-works', subject: name },
+    async run(at) {
+      kit ??= loadKit(name, dir);
+      const client = await (await kit).connect([at.member]);
+      const signIn = { name, what: `the kit of ${name}`, hint: doctor };
+      const outcome = await trySignIn(client, at, signIn).finally(() => client.close());
       const password = await readPassword(join(dir, kitFiles(name).password));
-      return outcome === confirmed && password !== undefined ? await tryPassword(at, name, password) : outcome;
-    } finally {
-      client.close();
-    }
-  },
-});
+      return outcome === confirmed && password !== undefined ? tryPassword(at, name, password) : outcome;
+    },
+  };
+}
 
 /** @returns undefined if the member does not have the user */
 export async function readRolesAt({ root, call }: ProbedMember, name: string): Promise<readonly string[] | undefined> {

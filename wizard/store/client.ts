@@ -31,17 +31,29 @@ async function loginOf(user: string, dir: string) {
   return password === undefined ? undefined : { user, password, outranksCertificate: false };
 }
 
-/**
- * Connects to the plan's cluster with a user's client kit in DIR. Its password is used if the certificate does not sign in.
- * @throws PkiError
- */
-export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
+/** A user's client kit in DIR, for several connections. */
+export interface LoadedKit {
+  readonly tls: ClientFiles;
+  connect(members: readonly Member[]): Promise<EtcdClient>;
+}
+
+/** The kit's password is used if its certificate does not sign in. @throws PkiError */
+export async function loadKit(user: string, dir: string): Promise<LoadedKit> {
   const tls = user === rootUserAndRole ? await readAdminTls(dir) : await readTls(dir, kitFiles(user));
   const login = await loginOf(user, dir);
-  const client = await connectToMembers(plan.members, tls);
-  client.useLogin(login);
-  return client;
+  return {
+    tls,
+    async connect(members) {
+      const client = await connectToMembers(members, tls);
+      client.useLogin(login);
+      return client;
+    },
+  };
 }
+
+/** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
+export const connectAs = async (user: string, plan: Plan, dir: string): Promise<EtcdClient> =>
+  (await loadKit(user, dir)).connect(plan.members);
 
 /** Connects using the running command's transport, which may be a tunnel. */
 export async function connectToMembers(members: readonly Member[], tls: ClientTls): Promise<EtcdClient> {

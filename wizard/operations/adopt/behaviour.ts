@@ -25,7 +25,7 @@ export async function tryCertificateLogin({ auth }: EtcdClient, signal: AbortSig
 /** Tried each time, because the members may have been restarted with --client-cert-auth since the adoption. */
 export async function ignoresCertificateNames(target: ProbeTarget): Promise<boolean> {
   if ((await adoptedLogin.read(target.dir)) === undefined) return false;
-  const signIns = await probeMembers(target, [rootSignInProbe(target.dir)]);
+  const signIns = await probeMembers(target, [rootSignInProbe]);
   return signIns.some(isRefuted) || signIns.every(({ outcome }) => outcome === 'unverified');
 }
 

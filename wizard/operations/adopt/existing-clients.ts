@@ -128,11 +128,11 @@ async function readClientCredentials(certificate: string) {
   throw new PkiError('file-missing', 'its key is not beside its certificate');
 }
 
-/** Signs in with the client's own certificate and key, over gRPC. @param ca verifies the members, in PEM */
-export const existingClientProbe = ({ name, file }: KnownClient, ca: string): Probe => ({
+/** Signs in with the client's own certificate and key, over gRPC. */
+export const existingClientProbe = ({ name, file }: KnownClient): Probe => ({
   statement: { claim: 'client-keeps-access', subject: name },
   async run(at) {
-    const tls = { ...(await readClientCredentials(file)), ca };
+    const tls = { ...at.tls, ...(await readClientCredentials(file)) };
     const hint = [{ text: 'to give it a kit', command: ['user', 'add', name, '--role', 'ROLE'] }];
     return withNewConnection(at.member, tls, (client) => trySignIn(client, at, { name, what: file, hint }));
   },

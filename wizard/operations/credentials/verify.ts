@@ -1,6 +1,7 @@
 // Tries at every member what `endCredentials` has ended.
 
 import type { Plan } from '../../plan/plan.js';
+import type { Probe } from '../../probes/members.js';
 import { confirmRevocations } from '../../probes/revocations.js';
 import { confirmed, unverified, type Verification } from '../../probes/verification.js';
 import { withLock } from '../../workspace/lock.js';
@@ -11,6 +12,7 @@ export async function verifyEndedCredentials(
   session: Session,
   plan: Plan,
   { names, serials, passwords }: Pick<EndedCredentials, 'names' | 'serials' | 'passwords'>,
+  more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
   const { dir, signal, now } = session;
   if (names.length + serials.length === 0) return [];
@@ -18,6 +20,7 @@ export async function verifyEndedCredentials(
     confirmRevocations(
       { plan, dir, signal, now },
       ({ serial, subject }) => serials.includes(serial) || names.includes(subject),
+      more,
     ),
   );
   return [

@@ -104,7 +104,7 @@ export async function verifyAddedUsers(session: Session, added: NonEmpty<AddedUs
   for (const { user, store } of added) {
     const statement = { claim: 'kit-works', subject: user.name } as const;
     if (!store.reached) untried.push({ ...statement, ...unverified('the cluster does not respond') });
-    else if (user.key === undefined) probes.push(kitProbe(target, user.name));
+    else if (user.key === undefined) probes.push(kitProbe(session.dir, user.name));
     else {
       untried.push({ ...statement, ...unverified('only the user has its key') });
       probes.push(userRolesProbe(user.name, 'granted', activeRoles(user, session.now())));

@@ -14,7 +14,6 @@ import { usageError } from '../../errors/usage.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
-import { probeMembers } from '../../probes/members.js';
 import { hasKnownCertificate } from '../../probes/readmission.js';
 import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
@@ -127,11 +126,8 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
   }
   const uploadFailure = await deliverRevocations(session, next);
-  const [certificates, inStore] = await Promise.all([
-    verifyEndedCredentials(session, next, ended),
-    probeMembers({ ...session, plan: next }, [userRemovedProbe(name, await hasUnrevokedCertificates(options, hasCa))]),
-  ]);
-  const verifications = [...inStore, ...certificates];
+  const isGone = userRemovedProbe(name, await hasUnrevokedCertificates(options, hasCa));
+  const verifications = await verifyEndedCredentials(session, next, ended, [isGone]);
   const left = ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each)));
   return {
     revoked,

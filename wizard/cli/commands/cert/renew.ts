@@ -96,7 +96,7 @@ function verifyNewKits(context: Context, plan: Plan, renewed: readonly ManagedCe
   const target = { ...context, plan };
   return probeMembers(
     target,
-    users.map(({ name }) => kitProbe(target, name)),
+    users.map(({ name }) => kitProbe(context.dir, name)),
   );
 }
 

@@ -18,7 +18,7 @@ import { rootUserAndRole } from '../../../plan/plan.js';
 import { type Probe, probeMembers } from '../../../probes/members.js';
 import { confirmed, type Verification } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { readAdminTls, servesKubernetes, withRootClient } from '../../../store/client.js';
+import { servesKubernetes, withRootClient } from '../../../store/client.js';
 import { usesAdoptedFiles } from '../../../workspace/admin-files.js';
 import { adoptedLogin } from '../../../workspace/admin-login.js';
 import { isAdopted, type KnownClient } from '../../../workspace/adoption.js';
@@ -60,10 +60,9 @@ const rootLoginProbe: Probe = {
 
 async function verifySignIns(workspace: Workspace, clients: readonly KnownClient[]): Promise<readonly Verification[]> {
   const { dir } = workspace;
-  const { ca = '' } = await readAdminTls(dir);
   const others = clients.filter(({ name }) => name !== rootUserAndRole);
-  const root = (await adoptedLogin.read(dir)) === undefined ? rootSignInProbe(dir) : rootLoginProbe;
-  return probeMembers(workspace, [root, ...others.map((client) => existingClientProbe(client, ca))]);
+  const root = (await adoptedLogin.read(dir)) === undefined ? rootSignInProbe : rootLoginProbe;
+  return probeMembers(workspace, [root, ...others.map(existingClientProbe)]);
 }
 
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. */
