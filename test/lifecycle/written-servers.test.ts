@@ -2,4 +2,5 @@ import { onServers } from '../servers/servers.js';
 import { testSequence } from './replay.js';
 import { writtenSequences } from './written.js';
 
-for (const sequence of writtenSequences.servers) testSequence(onServers, 'servers', sequence);
+// written-servers-portal.test.ts has the others: together they would come close to the time limit of a file.
+for (const sequence of writtenSequences.servers.slice(0, 1)) testSequence(onServers, 'servers', sequence);

@@ -63,6 +63,10 @@ export const longSequences: readonly WrittenSequence[] = [
     text: 'adopted 1 auth=password key=missing: adopt; grant app; ca-import; add ann; remove ann',
   },
   {
+    title: 'a bootstrap that is killed after it has enabled auth says how to undo it when it is repeated',
+    text: 'adopted 1 certificates=ignored crl=own ca=separate key=missing: adopt; ca-import; require-certificates; add ann; bootstrap kill@26; undo',
+  },
+  {
     title: 'a bootstrap that is killed and then refused leaves nothing behind',
     text: 'adopted 1 certificates=trusted: adopt; bootstrap kill@17; bootstrap kill@21; bootstrap kill@23',
   },

@@ -65,6 +65,15 @@ async function verifySignIns(workspace: Workspace, clients: readonly KnownClient
   return probeMembers(workspace, [root, ...others.map(existingClientProbe)]);
 }
 
+/** Also if auth was enabled before: the run that did so may have been interrupted. The command uses root's kit. */
+async function sayHowToUndo(workspace: Workspace, hasEnabled: boolean): Promise<void> {
+  const { dir, report } = workspace;
+  const hasOtherLogin = (await usesAdoptedFiles(dir)) || (await adoptedLogin.read(dir)) !== undefined;
+  if (!hasEnabled && hasOtherLogin) return;
+  if (!hasEnabled) report.say('auth is enabled already');
+  report.say(`to undo it: ${disableAuthCommand(workspace)}`);
+}
+
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. */
 export function bootstrapAuth(before: Workspace, options: AuthOptions): Promise<BootstrapResult> {
   const { report, dir, signal } = before;
@@ -77,7 +86,7 @@ export function bootstrapAuth(before: Workspace, options: AuthOptions): Promise<
     const { plan } = workspace;
 
     const done = await bootstrapUsersAndRoles(client, plan, dir, signal, { announce: report.say });
-    if (mayLockOut) report.say(`to undo it: ${disableAuthCommand(workspace)}`);
+    if (await isAdopted(dir)) await sayHowToUndo(workspace, mayLockOut);
     await reconcileUsersAndReport(workspace, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     report.done('users, roles and auth are up to date');
