@@ -38,7 +38,8 @@ export async function refuseReadmission(target: RevocationTarget, names: readonl
   if (names.length === 0) return;
   for (const name of (await removedAdoptedUsers(dir)).filter((each) => names.includes(each))) {
     if (await hasKnownCertificate(dir, name, now())) continue;
-    const why = 'the removed user had a certificate from before the adoption, which is unknown and was not revoked';
+    const why =
+      'the removed user may have a certificate from before the adoption, which was not found and so not revoked';
     throw refusal(name, why, `if you have that certificate: ${command('cert revoke FILE')}`);
   }
 

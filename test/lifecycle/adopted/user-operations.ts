@@ -29,6 +29,9 @@ async function mightReadmit(world: World, name: string): Promise<boolean> {
   const revoked = await world.revokedClients();
   const ended = world.clientsOf(name).filter((client) => client.isRemoved || revoked.includes(client));
   if (ended.some((client) => !revoked.includes(client))) return true;
+  // The existing HTTP client's certificate has no common name, so Quorate can't know that its user had no other.
+  const isNameless = ({ origin, protocol }: Client): boolean => origin === 'existing' && protocol === 'http';
+  if (world.cluster.setup.auth !== 'off' && ended.some((client) => client.isRemoved && isNameless(client))) return true;
   return ended.length > 0 && !(await world.enforcesAllRevocations());
 }
 

@@ -67,6 +67,10 @@ export const longSequences: readonly WrittenSequence[] = [
     text: 'adopted 1 certificates=ignored crl=own ca=separate key=missing: adopt; ca-import; require-certificates; add ann; bootstrap kill@26; undo',
   },
   {
+    title: 'bootstrap names the clients of a separate CA that was not imported',
+    text: 'adopted 1 ca=separate key=missing: adopt; bootstrap',
+  },
+  {
     title: 'a bootstrap that is killed and then refused leaves nothing behind',
     text: 'adopted 1 certificates=trusted: adopt; bootstrap kill@17; bootstrap kill@21; bootstrap kill@23',
   },

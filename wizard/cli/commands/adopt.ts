@@ -105,7 +105,7 @@ async function adoptStore(
   await recordDeclaredAccess(dir, plan.access);
   await protectFromGit(dir, plan);
   const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
-  const clients = await recordClientsNear(dir, files, store.tls.ca ?? '');
+  const clients = await recordClientsNear(dir, files, store.tls);
   await recordAdoptedUsers(dir, [...running.access.users.keys()]);
   await keepCredentials(dir, ca === undefined ? store.tls : { ca: store.tls.ca });
   // With the CA's key, root gets a certificate, which signs in unless all are ignored.

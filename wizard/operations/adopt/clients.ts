@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { parseCertificate } from '#pki';
+import { type ClientFiles, parseCertificate } from '#pki';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { usageError } from '../../errors/usage.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
@@ -24,14 +24,29 @@ function certificatesIn(text: string): readonly X509Certificate[] {
 const isSignedBy = (certificate: X509Certificate, issuers: readonly X509Certificate[]): boolean =>
   issuers.some((issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey));
 
+/** Whether a certificate, followed by its chain, is one of this cluster's. */
+type IsOfCluster = (leaf: X509Certificate, chain: readonly X509Certificate[]) => boolean;
+
+const issuedBy =
+  (ca: readonly X509Certificate[]): IsOfCluster =>
+  (leaf, chain) =>
+    isSignedBy(leaf, [...ca, ...chain.filter((each) => isSignedBy(each, ca))]);
+
+/** Clients may have a CA of their own, of which only the name in a working certificate is known. */
+function issuedLike(ca: readonly X509Certificate[], working: string | undefined): IsOfCluster {
+  const isOfCa = issuedBy(ca);
+  const [own, ...chain] = certificatesIn(working ?? '');
+  if (own === undefined || isOfCa(own, chain)) return isOfCa;
+  return (leaf) => leaf.issuer === own.issuer;
+}
+
 /** Undefined unless the file has a client certificate of this CA. Expired ones count: the file may be renewed. */
-async function clientIn(file: string, ca: readonly X509Certificate[]): Promise<KnownClient | undefined> {
+async function clientIn(file: string, isOfCluster: IsOfCluster): Promise<KnownClient | undefined> {
   try {
     const found = await stat(file);
     if (!found.isFile() || found.size > maxFileBytes) return undefined;
     const [leaf, ...chain] = certificatesIn(await readFile(file, 'utf8'));
-    if (leaf === undefined || !isSignedBy(leaf, [...ca, ...chain.filter((each) => isSignedBy(each, ca))]))
-      return undefined;
+    if (leaf === undefined || !isOfCluster(leaf, chain)) return undefined;
     const { commonName, extendedUsages, isAuthority } = parseCertificate(leaf.toString(), file);
     const isClient = !isAuthority && (extendedUsages.length === 0 || extendedUsages.includes('clientAuth'));
     return isClient ? { name: commonName, file } : undefined;
@@ -41,11 +56,11 @@ async function clientIn(file: string, ca: readonly X509Certificate[]): Promise<K
   }
 }
 
-async function clientsIn(folder: string, ca: readonly X509Certificate[]): Promise<readonly KnownClient[]> {
+async function clientsIn(folder: string, isOfCluster: IsOfCluster): Promise<readonly KnownClient[]> {
   const names = (await readdir(folder).catch(() => [])).filter((name) => /\.(crt|cer|cert|pem)$/.test(name));
   const clients: KnownClient[] = [];
   for (const name of names.filter((each) => !/[-.]key\.pem$/.test(each)).slice(0, maxFilesPerFolder)) {
-    const client = await clientIn(join(folder, name), ca);
+    const client = await clientIn(join(folder, name), isOfCluster);
     if (client !== undefined) clients.push(client);
   }
   return clients;
@@ -57,24 +72,29 @@ export const distinctClients = (clients: readonly KnownClient[]): readonly Known
 
 /**
  * Searches the folders of the files that a cluster was adopted with, and their parents: kubeadm keeps the API server's
- * certificate above pki/etcd. @param ca in PEM
+ * certificate above pki/etcd.
  */
-async function discoverClientCertificates(files: readonly string[], ca: string): Promise<readonly KnownClient[]> {
-  const issuers = certificatesIn(ca);
+async function discoverClientCertificates(
+  files: readonly string[],
+  isOfCluster: IsOfCluster,
+): Promise<readonly KnownClient[]> {
   const paths = files.map((file) => resolve(file));
   const folders = new Set(paths.flatMap((path) => [dirname(path), dirname(dirname(path))]));
-  const given = await Promise.all(paths.map((path) => clientIn(path, issuers)));
-  const near = await Promise.all([...folders].map((folder) => clientsIn(folder, issuers)));
+  const given = await Promise.all(paths.map((path) => clientIn(path, isOfCluster)));
+  const near = await Promise.all([...folders].map((folder) => clientsIn(folder, isOfCluster)));
   return distinctClients([...given.filter((client) => client !== undefined), ...near.flat()]);
 }
 
 /** @param paths files and folders. @throws WizardError `usage` for one without a client certificate of this CA */
-export async function readClientCertificates(paths: readonly string[], ca: string): Promise<readonly KnownClient[]> {
-  const issuers = certificatesIn(ca);
+export async function readClientCertificates(
+  paths: readonly string[],
+  { ca = '', cert }: ClientFiles,
+): Promise<readonly KnownClient[]> {
+  const isOfCluster = issuedLike(certificatesIn(ca), cert);
   const clients: KnownClient[] = [];
   for (const path of paths.map((each) => resolve(each))) {
-    const single = await clientIn(path, issuers);
-    const found = single === undefined ? await clientsIn(path, issuers) : [single];
+    const single = await clientIn(path, isOfCluster);
+    const found = single === undefined ? await clientsIn(path, isOfCluster) : [single];
     if (found.length === 0)
       throw usageError(
         `no readable client certificate of this cluster's CA in ${path}`,
@@ -89,13 +109,16 @@ export async function readClientCertificates(paths: readonly string[], ca: strin
 export const clientRoles = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
   declared.users.get(name) ?? live.users.get(name) ?? [];
 
-/** Adds the clients that are beside these files to those that DIR knows. @param ca in PEM */
+/** Adds the clients that are beside these files to those that DIR knows. */
 export async function recordClientsNear(
   dir: string,
   files: readonly string[],
-  ca: string,
+  { ca = '', cert }: ClientFiles,
 ): Promise<readonly KnownClient[]> {
-  const clients = distinctClients([...(await recordedClients(dir)), ...(await discoverClientCertificates(files, ca))]);
+  const clients = distinctClients([
+    ...(await recordedClients(dir)),
+    ...(await discoverClientCertificates(files, issuedLike(certificatesIn(ca), cert))),
+  ]);
   await recordClients(dir, clients);
   return clients;
 }

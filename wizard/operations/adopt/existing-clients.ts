@@ -2,15 +2,15 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Certificate, listFolder, PkiError, pathExists, readCertificates, readClientFiles, readText } from '#pki';
+import { type Certificate, listFolder, PkiError, pathExists, readCertificates, readClientFiles } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../certificates/earlier.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import type { Plan, Role } from '../../plan/plan.js';
 import { type Probe, withNewConnection } from '../../probes/members.js';
 import { trySignIn } from '../../probes/users.js';
+import { readAdminTls } from '../../store/client.js';
 import { tlsHandshake } from '../../store/handshake.js';
-import { adminFiles } from '../../workspace/admin-files.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { issuedFolder } from '../../workspace/layout.js';
@@ -71,7 +71,7 @@ export async function findExistingClients(
   paths: readonly string[],
 ): Promise<readonly ExistingClient[]> {
   const { plan, dir, now } = workspace;
-  const named = await readClientCertificates(paths, await readText(join(dir, (await adminFiles(dir)).ca)));
+  const named = await readClientCertificates(paths, await readAdminTls(dir));
   const clients = distinctClients([...(await recordedClients(dir)), ...named]);
   if (named.length > 0) await recordClients(dir, clients);
   await recordFoundCertificates(plan, dir, now());

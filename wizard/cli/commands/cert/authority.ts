@@ -43,7 +43,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   } else await requireAdoptedCa(dir, certificates);
   const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
   const notes = await importCa(context, { certificates, key, passphrase }, checks);
-  if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], pemOf(certificates));
+  if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], { ca: pemOf(certificates) });
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
   if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(context, plan);
   // A takeover imports the list that the members use.
