@@ -94,7 +94,7 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
   };
 }
 
-judges.test('status, backups and access work without the CA key, and no CA is created', async (t) => {
+judges.serial('status, backups and access work without the CA key, and no CA is created', async (t) => {
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, true);
   const adopted = await run(`${adopt} --external`);
   t.regex(adopted.stderr, /another tool keeps running the members/);
@@ -126,7 +126,7 @@ judges.test('status, backups and access work without the CA key, and no CA is cr
   t.regex(late.stderr, /the certificate of node1\/server \(127\.0\.0\.1:\d+\) expires/);
 });
 
-judges.test("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
+judges.serial("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
   t.regex((await run(adopt)).stderr, /kubeadm keeps running the members/);
   await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
@@ -151,22 +151,22 @@ judges.test("kubeadm's certificates are renewed in its folder, with their keys a
   const { stderr } = await run('bootstrap');
   for (const client of ['api', 'health']) t.regex(stderr, new RegExp(`would be locked out: ${client} `));
 
-  const second = serials();
-  await done('upkeep');
-  t.deepEqual(serials(), second);
-  const due = await run('upkeep', 90);
-  t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
-  t.false(serials().some((serial) => second.includes(serial)));
-
   // kubeadm's etcd reads no revocation list.
   await done('user add ann --role root');
   const revocation = await run('cert revoke ann --yes');
   t.is(revocation.code, 1);
   t.regex(revocation.stderr, /of ann still works at node1\nhint: .* as its --client-crl-file; or enable auth/);
   t.regex(await done('status'), /the revoked certificate of ann still works at node1/);
+
+  const second = serials();
+  await done('upkeep');
+  t.deepEqual(serials(), second);
+  const due = await run('upkeep', 90);
+  t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
+  t.false(serials().some((serial) => second.includes(serial)));
 });
 
-judges.test("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
+judges.serial("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
   t.timeout(300_000);
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
   await run(adopt);
@@ -188,7 +188,7 @@ judges.test("each of kubeadm's certificates is reported and renewed when it alon
   t.regex(await done('cert renew --check'), /^node1\/healthcheck-client +unknown/m);
 });
 
-judges.test('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
+judges.serial('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
   t.timeout(120_000);
   const [{ dir, run, done, adopt, joinSecondMember }, other] = await Promise.all([
     startMember(t, false),
@@ -223,7 +223,7 @@ judges.test('a restore is refused while the cluster has members that joined afte
   );
 });
 
-judges.test('DIR is compared with the CA and the cluster ID of the members', async (t) => {
+judges.serial('DIR is compared with the CA and the cluster ID of the members', async (t) => {
   t.timeout(120_000);
   const { pki, dir, run, done, adopt, startEtcd } = await startMember(t, false);
   await done('cert issue client job');
@@ -254,7 +254,7 @@ judges.test('DIR is compared with the CA and the cluster ID of the members', asy
   t.deepEqual(readdirSync(data), ['member']);
 });
 
-judges.test('adopt says how to renew expired certificates', async (t) => {
+judges.serial('adopt says how to renew expired certificates', async (t) => {
   const { pki, dir, run, adopt } = await startMember(t, false);
   await run(adopt);
   const expire = 'x509 -req -in node1.csr -CA ca.crt -CAkey ca.key -days -1 -extfile node1.ext -out server.crt';
@@ -270,7 +270,7 @@ for (const [tool, names, caOptions, runtime] of [
   ['kubeadm', `${ownNames},IP:::1`, '-addext subjectAltName=DNS:etcd-ca', 'external'],
   ['an older kubeadm', `${ownNames},IP:::1`, '-set_serial 0', 'external'],
 ] as const)
-  judges.test(`away from its host, a member with a CA named etcd-ca is recognised: ${tool}`, async (t) => {
+  judges.serial(`away from its host, a member with a CA named etcd-ca is recognised: ${tool}`, async (t) => {
     const { pki, dir, run, adopt } = await startMember(t, false, names);
     await rename(join(pki, '../../manifests'), join(pki, '../../elsewhere'));
     await execute('openssl', `req -x509 -key ca.key -subj /CN=etcd-ca ${caOptions} -out ca.crt`.split(' '), {
