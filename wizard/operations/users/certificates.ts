@@ -1,11 +1,18 @@
 import { join } from 'node:path';
-import { type Ledger, type LedgerEntry, readCertificates, resolveProfile, stateOf } from '#pki';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
+import {
+  authorityFiles,
+  type Ledger,
+  type LedgerEntry,
+  pathExists,
+  readCertificates,
+  resolveProfile,
+  stateOf,
+} from '#pki';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
 import { withDirLedger, withDirLedgers } from '../../workspace/authority.js';
-import { kitFiles } from '../../workspace/layout.js';
+import { kitFiles, pkiFolder } from '../../workspace/layout.js';
 
 // Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile.
 
@@ -38,7 +45,8 @@ export async function revokedCertificatesOf(
   names: readonly string[],
   now: Date,
 ): Promise<readonly LedgerEntry[]> {
-  if (await needsCaImport(plan, dir)) return [];
+  // A plan that was never applied has no CA yet, and an adopted cluster may have none.
+  if (!(await pathExists(join(dir, pkiFolder, authorityFiles.ledger)))) return [];
   return withDirLedgers({ dir }, (ledgers) => {
     const all = ledgers.flatMap((ledger) => names.flatMap((name) => certificatesIssuedTo(ledger, { name, plan }, now)));
     const revoked = all.filter(({ revocation, notAfter }) => revocation !== undefined && Date.parse(notAfter) > +now);
