@@ -70,7 +70,7 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
   if (given.json === true) {
     const entries = await readFileEntries(plan, context, after);
     const renewed = [...entries.map((each) => inventoryEntryJson(each, now())), ...(remote ?? [])];
-    terminal.json({ renewed, verifications: verificationsJson(verifications) });
+    terminal.json({ renewed, ...(given.newKey === true && { verifications: verificationsJson(verifications) }) });
   } else {
     const rows = [
       ...after.map(({ name, certificate }) => [name, expiryText(certificate?.notAfter)]),
