@@ -1,16 +1,13 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { EtcdClient } from '#cluster';
+import type { EtcdClient } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../../wizard/access/bootstrap.js';
 import { verifyAccess } from '../../../wizard/access/verify.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { checkApiServerUser } from '../../../wizard/operations/apply/scoped/bootstrap.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { connectAsRoot } from '../../../wizard/store/client.js';
-import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
-import { temporaryFolder } from '../apply/folder.js';
-import { samplePlan } from '../plans.js';
 import { appliedCluster, plannedCluster } from './cluster.js';
 
 judge('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
@@ -79,20 +76,20 @@ function killedAfter(client: EtcdClient, changes: number): EtcdClient {
 class Killed extends Error {}
 
 judge('etcd').test('bootstrap resumes after an interruption at any step, and enables auth last', async (t) => {
-  const etcd = await startEtcd(t);
-  const plan = samplePlan('etcd', 'local', 1);
-  const client = EtcdClient.connect({ endpoints: [etcd.endpoint] });
+  t.timeout(180_000);
+  const cluster = await appliedCluster(t, { engine: 'etcd' });
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const client = await connectAsRoot(plan, cluster.dir);
   t.teardown(() => client.close());
+  await client.auth.disable();
+  for (const user of await client.auth.userList()) await client.auth.userDelete(user);
+  for (const role of await client.auth.roleList()) await client.auth.roleDelete(role);
   const { signal } = new AbortController();
-  const folder = temporaryFolder(t);
-  const withoutPasswords = {
-    ...plan,
-    access: { ...plan.access, users: plan.access.users.map((user) => ({ ...user, password: false })) },
-  };
   let kills = 0;
   for (;;) {
-    // One step further each time: what was done before is not done again.
-    const run = bootstrapUsersAndRoles(killedAfter(client, 1), withoutPasswords, folder, signal);
+    // One step further each time: what was done before is not done again, apart from the three steps that enable auth.
+    const run = bootstrapUsersAndRoles(killedAfter(client, Math.max(1, kills - 7)), plan, cluster.dir, signal);
     const ended = await run.then(
       () => true,
       (error: unknown) => {
@@ -107,6 +104,7 @@ judge('etcd').test('bootstrap resumes after an interruption at any step, and ena
   }
   t.true(kills > 8, `${kills} kills`);
   t.true((await client.auth.status()).enabled);
+  t.deepEqual(await client.auth.userList(), ['app', 'root']);
 });
 
 for (const engine of ['included', 'etcd'] as const)
