@@ -11,7 +11,7 @@ import { newSerial } from '../pki/ledger/serials.js';
 import type { NewAccessEvent } from '../wizard/access/history/events.js';
 import { openHistoryFile } from '../wizard/access/history/file.js';
 import { journalFolderIn } from '../wizard/access/records/journal.js';
-import { mapConcurrent } from '../wizard/execution/concurrent.js';
+import { mapConcurrent } from '../wizard/util/concurrent.js';
 import { issueUserCertificate } from '../wizard/portal/issuing.js';
 import { Portal } from '../wizard/portal/server/portal.js';
 import { withDirLedger } from '../wizard/workspace/authority.js';

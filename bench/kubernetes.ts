@@ -8,7 +8,7 @@ import { json, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pRetry from 'p-retry';
 import { type ApiServer, startApiServer } from '../test/interop/api-server.js';
-import { mapConcurrent } from '../wizard/execution/concurrent.js';
+import { mapConcurrent } from '../wizard/util/concurrent.js';
 import type { Cluster } from './clusters.js';
 import { withDelayedSyncs } from './disks.js';
 import { median, percentile } from './figures.js';

@@ -49,7 +49,7 @@ const requireHttp = {
 
 const { outputFiles: parts, metafile } = await build({
   entryPoints: {
-    process: 'dist/wizard/cli/process.js',
+    process: 'dist/wizard/bin/process.js',
     // What `import 'quorate'` gives.
     index: 'dist/wizard/index.js',
   },
@@ -75,7 +75,7 @@ const { outputFiles: parts, metafile } = await build({
   },
 });
 
-const { code: main } = await transform(readFileSync('dist/wizard/cli/main.js', 'utf8'), {
+const { code: main } = await transform(readFileSync('dist/wizard/bin/main.js', 'utf8'), {
   target: 'es2017',
   define: {
     packageVersion: JSON.stringify(version),

@@ -48,4 +48,4 @@ export { connect, deleteOperation, rangeOperation } from './library/client.js';
 export { openCluster } from './library/open.js';
 export { certificateUnits, memberUnit, staticPod, tlsSecret } from './library/templates.js';
 export type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions } from './library/types.js';
-export type { Change } from './operations/apply/change.js';
+export type { Change } from './operations/edits/change.js';

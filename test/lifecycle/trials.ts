@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import fc, { type Arbitrary } from 'fast-check';
-import { mapConcurrent } from '../../wizard/execution/concurrent.js';
+import { mapConcurrent } from '../../wizard/util/concurrent.js';
 import type { Result } from './run.js';
 import type { HasSteps, StepsRun } from './steps-arbitrary.js';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { findInPath } from '../../wizard/system/find-in-path.js';
+import { findInPath } from '../../wizard/util/find-in-path.js';
 import { temporaryFolder } from '../certificates.js';
 import { opensslFiles } from '../hand-made-etcd.js';
 import { main } from '../wizard/cli/commands/quorate.js';

@@ -10,7 +10,7 @@ import { switchReleaseCommand, writeReleaseFile } from '../../wizard/packaging/a
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { findInPath } from '../../wizard/system/find-in-path.js';
+import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { main } from '../wizard/cli/commands/quorate.js';

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
 import { Backend } from '../../cluster/store/index.js';
-import { applyArtifacts } from '../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';

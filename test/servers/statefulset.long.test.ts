@@ -1,7 +1,7 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { engineNames } from '../../wizard/plan/values.js';
-import { findInPath } from '../../wizard/system/find-in-path.js';
+import { findInPath } from '../../wizard/util/find-in-path.js';
 import { temporaryFolder } from '../certificates.js';
 import { eventually, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';

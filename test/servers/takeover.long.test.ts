@@ -2,7 +2,7 @@ import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { findInPath } from '../../wizard/system/find-in-path.js';
+import { findInPath } from '../../wizard/util/find-in-path.js';
 import { temporaryFolder } from '../certificates.js';
 import { OpensslCa } from '../openssl-ca.js';
 import { main } from '../wizard/cli/commands/quorate.js';

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/archive.js';
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
-import { findInPath } from '../../wizard/system/find-in-path.js';
+import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { adminOf } from './quorate.js';

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { readMemberConfig } from '../../cluster/config/index.js';
 import { readInitialAccess } from '../../cluster/member/initial-access.js';
-import { applyArtifacts } from '../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
 import type { Plan } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';

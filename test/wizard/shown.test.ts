@@ -6,7 +6,7 @@ import {
   escapeInvisibleInJson,
   escapeInvisibleKeepColors,
   formatFileSize,
-} from '../../wizard/text/shown.js';
+} from '../../wizard/util/format.js';
 
 const hostile = 'a\u001b[8mhidden\u001b[2J\u001b]0;title\u0007\u202eb\u009b31m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: what a terminal would obey

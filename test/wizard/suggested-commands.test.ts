@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Argument, type Expression, type KeyValueProperty, parseSync, type TemplateElement } from '@swc/core';
 import test from 'ava';
-import { commands } from '../../wizard/cli/commands/catalogue.js';
-import { globalOptions } from '../../wizard/cli/commands/command.js';
+import { commands } from '../../wizard/cli/catalogue/catalogue.js';
+import { globalOptions } from '../../wizard/cli/command.js';
 
 const commandsWithoutDir = ['serve', 'join', 'program', 'completion', 'version', 'user request'];
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { WizardError } from '../errors/errors.js';
-import { pluralize } from '../text/shown.js';
+import { pluralize } from '../util/format.js';
 import { kitFiles } from '../workspace/layout.js';
 import { generatePassword, readPassword } from '../workspace/passwords.js';
 import type { AccessFacts } from './desired/facts.js';

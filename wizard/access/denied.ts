@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { intervalOf, withTimeout } from '#cluster';
-import { mapConcurrent } from '../execution/concurrent.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
-import { readAdminTls } from '../store/client.js';
-import { fetchPage } from '../store/pages.js';
-import { parseJson } from '../text/input.js';
-import { formatKeyInterval } from './words.js';
+import { readAdminTls } from '../client/client.js';
+import { fetchPage } from '../client/pages.js';
+import { parseJson } from '../util/input.js';
+import { formatKeyInterval } from './format-keys.js';
 
 const timeoutMs = 5_000;
 

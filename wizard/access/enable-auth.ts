@@ -17,7 +17,7 @@ import {
   withNewConnection,
 } from '../probes/members.js';
 import { confirmed, refuted, summarizeVerifications, type Verification } from '../probes/verification.js';
-import { connectToMembers, readAdminTls } from '../store/client.js';
+import { connectToMembers, readAdminTls } from '../client/client.js';
 import { type AdminLogin, fallbackLogin } from '../workspace/admin-login.js';
 import { kitFiles, stateFile } from '../workspace/layout.js';
 import { generatePassword } from '../workspace/passwords.js';

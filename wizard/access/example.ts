@@ -1,6 +1,6 @@
 import { keyFromLatin1, keysWithPrefix } from '#cluster';
 import type { Kit } from '#templates';
-import type { EffectivePermissions } from './rights.js';
+import type { EffectivePermissions } from '../client/permissions.js';
 
 /** A key or prefix that these permissions allow reading, and that can be typed. */
 export function readableExample({ read }: EffectivePermissions): Kit['example'] {

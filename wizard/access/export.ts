@@ -11,9 +11,9 @@ import { rootUserAndRole } from '../plan/plan.js';
 import { stringifyYaml } from '../plan/print.js';
 import { accessFileSchema, storeUserSchema } from '../plan/schema.js';
 import { readPlanSource, validateSource } from '../plan/source.js';
-import type { Permission } from './rights.js';
+import type { Permission } from '../client/permissions.js';
 import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';
-import { formatKey } from './words.js';
+import { formatKey } from './format-keys.js';
 
 interface Exported {
   readonly declared: DeclaredAccess;

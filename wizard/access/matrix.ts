@@ -2,9 +2,9 @@ import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } f
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate } from '../plan/until.js';
 import type { AccessLog } from './history/log.js';
-import { type EffectivePermissions, toEffectivePermissions } from './rights.js';
+import { type EffectivePermissions, toEffectivePermissions } from '../client/permissions.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
-import { formatKeyInterval } from './words.js';
+import { formatKeyInterval } from './format-keys.js';
 
 /** How much of a range a user can access; `part` means some of its keys. */
 export type RangeCoverage = 'none' | 'part' | 'all';

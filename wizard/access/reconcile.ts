@@ -2,8 +2,8 @@
 
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { resumeHint, WizardError } from '../errors/errors.js';
-import { mapConcurrent } from '../execution/concurrent.js';
-import { toStoredPermission } from './rights.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { toStoredPermission } from '../client/permissions.js';
 import type { AccessPhase, AccessStep } from './steps.js';
 import { flattenPhases, planUserSteps } from './steps.js';
 

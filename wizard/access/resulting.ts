@@ -1,13 +1,13 @@
 // What a user can do according to the store, as it is shown after a grant and before an approval.
 
 import { formatEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
 import { isAfterRemoval } from './desired/user.js';
 import { type AccessSite, readAccessFacts } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
-import { formatPermissions } from './words.js';
+import { formatPermissions } from './format-keys.js';
 
 export interface HeldRole extends RoleReport {
   /** `readwrite prefix /app/` */

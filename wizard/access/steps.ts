@@ -6,7 +6,7 @@ import {
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from './rights.js';
+} from '../client/permissions.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 interface Membership {

@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient, subtractIntervals } from '#cluster';
-import { quoteIfNeeded } from '../text/shown.js';
-import { type EffectivePermissions, everyKey, readFirstKey, readRolePermissions } from './rights.js';
-import { formatKeyInterval, formatPermissions } from './words.js';
+import { quoteIfNeeded } from '../util/format.js';
+import { type EffectivePermissions, everyKey, readFirstKey, readRolePermissions } from '../client/permissions.js';
+import { formatKeyInterval, formatPermissions } from './format-keys.js';
 
 /** The result of one test of a client kit. */
 export interface KitCheck {

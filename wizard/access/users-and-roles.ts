@@ -8,7 +8,7 @@ import {
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from './rights.js';
+} from '../client/permissions.js';
 
 /** Users, roles and permissions, of a running cluster or as declared in a plan. */
 export interface UsersAndRoles {

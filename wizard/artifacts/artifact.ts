@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { isFolder, modeOf, setMode } from '#pki';
-import { ignoresModes } from '../system/file-modes.js';
+import { ignoresModes } from '../util/file-modes.js';
 import type { PkiState } from './reference.js';
 import type { ArtifactRunContext } from './run-context.js';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { isMlDsa, privateMode } from '#pki';
 import { type Kit, kitEnvironment, kitLoginLine, kitReadme, markdownCode } from '#templates';
 import { readableExample } from '../access/example.js';
-import { fromPlanPermission, toEffectivePermissions } from '../access/rights.js';
+import { fromPlanPermission, toEffectivePermissions } from '../client/permissions.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { userValidity } from '../plan/validity.js';

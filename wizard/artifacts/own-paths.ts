@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
-import { mapConcurrent } from '../execution/concurrent.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
 import { desiredArtifacts } from './desired.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { listFolder, listSubfolders, pathExists } from '#pki';
-import { mapConcurrent } from '../execution/concurrent.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engineNames, runModes } from '../plan/values.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import {
   kitFiles,
   kitFolder,

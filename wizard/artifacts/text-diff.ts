@@ -1,6 +1,6 @@
 import { structuredPatch } from 'diff';
-import { memoizeRecent } from '../execution/cached.js';
-import { escapeInvisible } from '../text/shown.js';
+import { memoizeRecent } from '../util/cached.js';
+import { escapeInvisible } from '../util/format.js';
 
 const contextLines = 1;
 /** Texts that differ more than this get no diff. */

@@ -15,7 +15,7 @@ import type { Finding } from '../errors/finding.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 
 /** A certificate to issue. */
 export interface AdHocIssueRequest {

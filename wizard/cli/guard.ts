@@ -5,8 +5,8 @@ import type { ExitCode } from '../errors/errors.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
-import type { Context, GlobalOptions, ParsedCommand } from './commands/command.js';
-import type { Options } from './commands/options.js';
+import type { Context, GlobalOptions, ParsedCommand } from './command.js';
+import type { Options } from './catalogue/options.js';
 import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.js';
 import { whilePrompting } from './prompting.js';
 
@@ -22,7 +22,7 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Glob
       known: () => password ?? readSecretFromEnv(environment, sudoPasswordVariable),
       async ask(destination, wasRejected) {
         if (wasRejected) terminal.say(`sudo on ${destination} rejected that password`);
-        password = await (await import('./questions/ask.js')).askExistingSecret(`Password for sudo on ${destination}`);
+        password = await (await import('./prompts/ask.js')).askExistingSecret(`Password for sudo on ${destination}`);
         return password;
       },
     },

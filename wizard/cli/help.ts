@@ -1,6 +1,6 @@
 import { type Command, Help, type HelpConfiguration } from 'commander';
-import { everydayCommands, helpSections } from './commands/catalogue.js';
-import { type CliCommand, defaultDir, type HelpTexts } from './commands/command.js';
+import { everydayCommands, helpSections } from './catalogue/catalogue.js';
+import { type CliCommand, defaultDir, type HelpTexts } from './command.js';
 import { wrapCommand, wrapText } from './wrap.js';
 
 // Formats --help: lines fit the terminal and wrap between words.

@@ -1,5 +1,5 @@
-import { commands } from './commands/catalogue.js';
-import { type CliCommand, globalOptions, type HelpTexts, type ParsedCommand } from './commands/command.js';
+import { commands } from './catalogue/catalogue.js';
+import { type CliCommand, globalOptions, type HelpTexts, type ParsedCommand } from './command.js';
 
 // quorate(1), from the catalogue of commands; scripts/bundle.mjs writes it.
 

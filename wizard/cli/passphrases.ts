@@ -2,7 +2,7 @@ import type { PkiError } from '#pki';
 import { usageError } from '../errors/usage.js';
 import type { PassphraseSource } from '../workspace/authority.js';
 import { newPassphraseVariable, passphraseVariable, readSecretFromFdOrEnv } from './given-secrets.js';
-import { askExistingSecret, askNewSecret } from './questions/ask.js';
+import { askExistingSecret, askNewSecret } from './prompts/ask.js';
 import type { Terminal } from './terminal.js';
 
 // The passphrase of the CA key: read from a file descriptor or a variable, or asked for, once per run. Never taken from an

@@ -3,7 +3,7 @@ import type { Finding } from '../errors/finding.js';
 import { usageError } from '../errors/usage.js';
 import { generatePassword } from '../workspace/passwords.js';
 import { readSecretFromEnv, readSecretFromFd } from './given-secrets.js';
-import { askExistingSecret, askNewSecret } from './questions/ask.js';
+import { askExistingSecret, askNewSecret } from './prompts/ask.js';
 import type { Terminal } from './terminal.js';
 
 // Reads a password from a prompt, a file descriptor or an environment variable. Never from an argument, which every user of the

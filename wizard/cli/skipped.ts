@@ -1,5 +1,5 @@
 import type { SkippedCheck } from '../errors/skipped.js';
-import { pluralize } from '../text/shown.js';
+import { pluralize } from '../util/format.js';
 import type { Terminal } from './terminal.js';
 
 const maxPlaces = 4;

@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
-import { relativeToCwd } from '../text/paths.js';
-import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../text/shown.js';
+import { relativeToCwd } from '../util/paths.js';
+import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../util/format.js';
 import {
   type Fact,
   layOutChecklist,

@@ -8,12 +8,12 @@ import {
   explainCommand,
   explainMissingPrefix,
   explainOption,
-} from './guesses/explain.js';
-import { findCommand, flagOf } from './guesses/line.js';
-import { nouns } from './guesses/synonyms.js';
-import { isAmbiguous } from './guesses/translate.js';
+} from './suggestions/explain.js';
+import { findCommand, flagOf } from './suggestions/line.js';
+import { nouns } from './suggestions/synonyms.js';
+import { isAmbiguous } from './suggestions/translate.js';
 import type { Terminal } from './terminal.js';
-import { cliInvocationName } from './typed.js';
+import { cliInvocationName } from './invocation.js';
 
 export interface Usage extends Attempt {
   readonly terminal: Terminal;

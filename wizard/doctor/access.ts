@@ -7,8 +7,8 @@ import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { command, renderHint } from '../errors/hints.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { missingApiServerUserHint } from '../store/client.js';
-import { formatTimestamp, quoteIfNeeded } from '../text/shown.js';
+import { missingApiServerUserHint } from '../client/client.js';
+import { formatTimestamp, quoteIfNeeded } from '../util/format.js';
 import {
   applyLive,
   type DoctorFinding,

@@ -4,7 +4,7 @@ import {
   describeEntry,
   type InventoryEntry,
   needsRenewal,
-} from '../certificates/inventory/entry.js';
+} from '../certificates/due.js';
 import { command } from '../errors/hints.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';

@@ -4,9 +4,9 @@ import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { quorumSize } from '../plan/plan.js';
-import type { StatusResults } from '../store/maintenance.js';
-import { requestStatuses } from '../store/maintenance.js';
-import { quoteValue } from '../text/shown.js';
+import type { StatusResults } from '../client/maintenance.js';
+import { requestStatuses } from '../client/maintenance.js';
+import { quoteValue } from '../util/format.js';
 import {
   type DoctorFinding,
   doctorErrorFinding,

@@ -1,7 +1,7 @@
 import { withTimeout } from '#cluster';
 import { command } from '../errors/hints.js';
-import { fetchPage, type TlsCredentials } from '../store/pages.js';
-import { formatMegabytes } from '../text/shown.js';
+import { fetchPage, type TlsCredentials } from '../client/pages.js';
+import { formatMegabytes } from '../util/format.js';
 import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
 

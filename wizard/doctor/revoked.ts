@@ -4,7 +4,7 @@ import { type LedgerLookup, readCertificate } from '#pki';
 import { issuedVerifyTargets, plannedVerifyTargets, type VerifyTarget } from '../certificates/verify/subject.js';
 import type { NextStep } from '../errors/hints.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { type DoctorFinding, withHint } from './finding.js';
 
 /** Undefined for the certificates that the cluster depends on: those of members and of root. */

@@ -6,7 +6,7 @@ import { ensureFolder, pathExists, replaceFile } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import type { DownloadOptions } from '../packaging/downloads.js';
 import type { TarEntry } from '../packaging/tar.js';
-import { findInPath } from '../system/find-in-path.js';
+import { findInPath } from '../util/find-in-path.js';
 
 /** Not in the cache, which may be deleted: the data of members depends on this version. */
 const toolsFolder = (): string => join(process.env.XDG_DATA_HOME || join(homedir(), '.local/share'), 'quorate/bin');

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { listFolder, peerNameIn } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
-import { isMacos } from '../system/macos.js';
+import { isMacos } from '../util/macos.js';
 import type { Engine } from './engine.js';
 import type { EtcdVersion } from './etcd-flags.js';
 import { findIgnoredSettings } from './etcd-settings.js';

@@ -1,4 +1,4 @@
-import { didYouMean } from '../text/nearest.js';
+import { didYouMean } from '../util/nearest.js';
 import { WizardError } from './errors.js';
 import type { Finding } from './finding.js';
 import type { Hint } from './hints.js';

@@ -1,6 +1,6 @@
 // Checks the options of a call. In JavaScript nothing else reports a misspelt one, which would be ignored.
 
-import { didYouMean } from '../text/nearest.js';
+import { didYouMean } from '../util/nearest.js';
 
 export interface OptionProblem {
   readonly what: string;

@@ -1,5 +1,6 @@
 // Gives a call of the library what the command line gives a command, without a terminal.
 
+import { allowTunnels } from '../runtime/runtimes.js';
 import assert from 'node:assert';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
@@ -13,8 +14,8 @@ import type { PassphraseSource } from '../workspace/authority.js';
 import { planFile } from '../workspace/layout.js';
 import type { Reporter, Session } from '../workspace/session.js';
 import { silentReporter } from '../workspace/session.js';
-import type { Workspace } from '../workspace/workspace.js';
-import { reopenWorkspace } from '../workspace/workspace.js';
+import type { Workspace } from '../workspace.js';
+import { reopenWorkspace } from '../workspace.js';
 import type { OpenClusterOptions, OperationOptions } from './types.js';
 
 function passphrasesOf(passphrase: string | undefined): PassphraseSource {
@@ -67,7 +68,7 @@ export async function readWorkspace(session: Session): Promise<Workspace> {
   if (!(await pathExists(path)))
     throw new WizardError('plan-missing', `there is no plan at ${path}`, { hint: 'pass one to openCluster' });
   const workspace = await reopenWorkspace(session);
-  currentSshPool()?.allowTunnels(workspace.plan, session.dir);
+  allowTunnels(workspace.plan, session.dir);
   return workspace;
 }
 

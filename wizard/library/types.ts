@@ -1,6 +1,6 @@
 // The public types of `openCluster`. Their declarations ship with the package, so they refer to no internal type.
 
-import type { Change } from '../operations/apply/change.js';
+import type { Change } from '../operations/edits/change.js';
 
 export interface OperationOptions {
   /** Aborts the operation with the code `cancelled`. Calling it again continues. */

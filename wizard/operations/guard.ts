@@ -1,5 +1,6 @@
 // Gives a command that makes changes DIR's lock, a check that DIR is not an outdated copy, and an upload of changed certificates.
 
+import { allowTunnels } from '../runtime/runtimes.js';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,10 +17,10 @@ import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
 import { migrateState } from '../workspace/state.js';
-import { openWorkspace } from '../workspace/workspace.js';
-import { refuseRenamedCluster } from './apply/refusals.js';
-import { deliverBundles, readBundleState } from './deliveries/bundles.js';
-import { uploadCertificates } from './deliveries/certificates.js';
+import { openWorkspace } from '../workspace.js';
+import { refuseRenamedCluster } from './edits/refusals.js';
+import { deliverBundles, readBundleState } from './kubernetes/bundles.js';
+import { uploadCertificates } from './deliver-certificates.js';
 
 /** What an operation may change. The command catalogue documents these fields. */
 export interface ChangeEffects {
@@ -53,7 +54,7 @@ async function fromCurrentDir(
   const { dir, signal, report } = session;
   const plan = await validPlan(dir);
   if (plan === undefined || checked.getStore()) return run();
-  currentSshPool()?.allowTunnels(plan, dir);
+  allowTunnels(plan, dir);
   const hosts = effects.hosts ?? 'check';
   const options = {
     dir,
@@ -71,7 +72,7 @@ async function fromCurrentDir(
         await migrateState(dir);
         // `pull` replaces the plan.
         if (plan.portal !== undefined && effects.name !== 'pull')
-          await (await import('./users/name-owner.js')).refuseTakenNames(plan, dir, session.now());
+          await (await import('./credentials/name-owner.js')).refuseTakenNames(plan, dir, session.now());
       }
       return hosts === 'none' ? run() : checked.run(true, run);
     });

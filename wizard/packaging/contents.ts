@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { semiSpaceFlag } from '../system/v8-flags.js';
+import { semiSpaceFlag } from '../util/v8-flags.js';
 import { mainScriptPath } from '../version.js';
 import { combinedRequirements, type LibraryRequirements } from './elf.js';
 import { listFileEntries, prefixEntryPaths, readManifest } from './packages.js';

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { cacheFolder } from '../system/fast-loading.js';
+import { cacheFolder } from '../util/fast-loading.js';
 
 export interface DownloadOptions {
   readonly signal: AbortSignal;

@@ -4,7 +4,7 @@ import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getTls } from 'node:https';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
-import { readAtMost } from '../text/input.js';
+import { readAtMost } from '../util/input.js';
 
 const responseTimeoutMs = 30_000;
 const maxRedirects = 5;

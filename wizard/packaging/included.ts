@@ -4,7 +4,7 @@ import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
 import { mlDsaRequirement, supportsMlDsa } from '#pki';
 import { WizardError } from '../errors/errors.js';
-import { parseJson } from '../text/input.js';
+import { parseJson } from '../util/input.js';
 import { imageName, version } from '../version.js';
 import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
 import { readVerified } from './downloads.js';

@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
 import type { AccessMatrix, MatrixRow, RangeCoverage } from '../access/matrix.js';
 import { formatRowRoles } from '../access/matrix.js';
-import { formatKeyInterval } from '../access/words.js';
+import { formatKeyInterval } from '../access/format-keys.js';
 import {
   type DoctorFinding,
   explainFinding,
@@ -17,7 +17,7 @@ import {
   type MemberReport,
   type StatusReport,
 } from '../operations/health/report.js';
-import { formatMegabytes, pluralize } from '../text/shown.js';
+import { formatMegabytes, pluralize } from '../util/format.js';
 import { html, type Markup, renderPage } from './page.js';
 
 /** Users and permissions, and where they were read. */

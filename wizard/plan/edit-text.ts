@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isNode } from 'yaml';
 import { WizardError } from '../errors/errors.js';
-import { asRecord, valueAt } from '../text/input.js';
+import { asRecord, valueAt } from '../util/input.js';
 import { withoutHostListeners } from './listeners.js';
 import type { Member, NewMember, PortalSettings, Role, User } from './plan.js';
 import {

@@ -1,7 +1,7 @@
 import { WizardError } from '../errors/errors.js';
 import { errorFinding, type PlanFinding, warningFinding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { podMember } from './kubernetes-schema.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import type { Plan } from './plan.js';

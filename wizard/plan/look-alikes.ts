@@ -1,5 +1,5 @@
 import type { Finding } from '../errors/finding.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 
 // Detects user names that look alike but differ. People could confuse them and give permissions to the wrong user.
 

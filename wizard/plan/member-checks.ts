@@ -1,5 +1,5 @@
 import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
-import { pluralize, quoteValue } from '../text/shown.js';
+import { pluralize, quoteValue } from '../util/format.js';
 import { canonicalHost, isIpAddress, isLoopback } from './address.js';
 import { kubernetesChecks } from './kubernetes-checks.js';
 import type { PlanCheck, PlanParts } from './parts.js';

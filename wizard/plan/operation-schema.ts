@@ -2,7 +2,7 @@
 
 import { bech32 } from '@scure/base';
 import * as z from 'zod';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { patternRule, portRule, positiveIntegerRule, type ValidationRule } from './rules.js';
 
 function obeying<T>(shape: z.ZodType<T>, rule: ValidationRule<T>) {

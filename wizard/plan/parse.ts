@@ -1,6 +1,6 @@
 import { errorFinding, type PlanFinding } from '../errors/finding.js';
-import { memoizeRecent } from '../execution/cached.js';
-import { valueAt } from '../text/input.js';
+import { memoizeRecent } from '../util/cached.js';
+import { valueAt } from '../util/input.js';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
 import { checkCipherSuites } from './cipher-suites.js';
 import { checkDuplicateNames, memberChecks } from './member-checks.js';

@@ -2,7 +2,7 @@
 
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../errors/finding.js';
-import { asRecord, valueAt } from '../text/input.js';
+import { asRecord, valueAt } from '../util/input.js';
 import { defaultKubernetes, kubernetesSchema } from './kubernetes-schema.js';
 import { upkeepSchema } from './operation-schema.js';
 import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';

@@ -1,5 +1,5 @@
 import type { Finding } from '../errors/finding.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import type { accessTypes } from './values.js';
 
 /** A permission for the keys with a prefix, for one key, or for the keys from `key` up to, but not including, `end`. */

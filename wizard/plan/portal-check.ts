@@ -1,6 +1,6 @@
 import { errorFinding, type PlanFinding, warningFinding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
-import { asRecord, valueAt } from '../text/input.js';
+import { asRecord, valueAt } from '../util/input.js';
 import { missingOwnerClaims } from './job-claims.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import { type Plan, rootUserAndRole } from './plan.js';

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { isLoopback, isUnusableAddress } from './address.js';
 import { portRule, type ValidationRule } from './rules.js';
 

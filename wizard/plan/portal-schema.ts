@@ -1,7 +1,7 @@
 // The schema of the plan's section `portal`.
 
 import * as z from 'zod';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { hostOfUrl } from './address.js';
 import { numberWithRule, pathSchema, stringWithRule } from './operation-schema.js';
 import { listenRule } from './portal-listen.js';

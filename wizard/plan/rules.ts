@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { invisibleCharacters, parseSubtree, peerNameIn, tokenUriProblems } from '#pki';
 import type { Finding } from '../errors/finding.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { isUnspecified, isUnusableAddress } from './address.js';
 import { checkConfusableName } from './look-alikes.js';
 

@@ -3,7 +3,7 @@
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { WizardError } from '../errors/errors.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { urlHost } from './address.js';
 import { sshArgumentSchema, sshSchema } from './operation-schema.js';
 import type { Plan } from './plan.js';

@@ -1,5 +1,5 @@
 import { isAbsolute, normalize } from 'node:path/posix';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import { isIpAddress, isUnusableAddress } from './address.js';
 import type { ValidationRule } from './rules.js';
 

@@ -2,7 +2,7 @@ import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } fro
 import type { z } from 'zod';
 import { WizardError } from '../errors/errors.js';
 import type { PlanFinding, PlanPath } from '../errors/finding.js';
-import { pluralize } from '../text/shown.js';
+import { pluralize } from '../util/format.js';
 import { planSchema } from './schema.js';
 import { schemaFindings } from './schema-findings.js';
 import { type ParsedYaml, readYaml, readYamlHead, readYamlValue } from './yaml-text.js';

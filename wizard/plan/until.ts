@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
-import { quoteValue } from '../text/shown.js';
+import { quoteValue } from '../util/format.js';
 import type { ValidationRule } from './rules.js';
 
 // The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.

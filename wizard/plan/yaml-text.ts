@@ -1,6 +1,6 @@
 import { CORE_SCHEMA, load, mergeTag } from 'js-yaml';
 import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument, type YAMLError } from 'yaml';
-import { memoizeRecent } from '../execution/cached.js';
+import { memoizeRecent } from '../util/cached.js';
 
 /** Plans with 10,000 users have fewer values. The limit protects the memory. */
 const valuesMax = 1_000_000;

@@ -17,7 +17,7 @@ import {
 import { recordKeyId } from '../access/records/sealed.js';
 import { readRecordFacts } from '../access/sync.js';
 import { WizardError } from '../errors/errors.js';
-import { mapConcurrent } from '../execution/concurrent.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import type { PortalAccess } from './access.js';
 import type { PortalBase } from './base.js';
 

@@ -5,7 +5,7 @@ import { deviceIdOf } from '../access/records/devices.js';
 import type { IssuedCertificate } from '../access/records/invitations.js';
 import { enrolmentTime } from '../access/records/revocations.js';
 import { recordKeyId, storeCallOptions } from '../access/records/sealed.js';
-import { type EffectivePermissions, readRolePermissions } from '../access/rights.js';
+import { type EffectivePermissions, readRolePermissions } from '../client/permissions.js';
 import type { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate } from '../plan/until.js';

@@ -9,7 +9,7 @@ import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
 import { command } from '../errors/hints.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../operations/portal/script.js';
-import { validUserCertificates } from '../operations/users/certificates.js';
+import { validUserCertificates } from '../operations/credentials/certificates.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
 import { withDirLedger } from '../workspace/authority.js';

@@ -9,7 +9,7 @@ import type { IssuedCertificate, PortalRecords } from '../access/records/invitat
 import type { Journal } from '../access/records/journal.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../access/records/revocations.js';
 import type { PortalSettings } from '../plan/plan.js';
-import { certificateRejectedError } from './refused.js';
+import { certificateRejectedError } from './errors.js';
 
 interface RegisterOptions {
   /** Undefined if the portal has no writable folder. */

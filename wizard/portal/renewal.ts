@@ -20,7 +20,7 @@ import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
 import type { PortalFiles, PortalIssuer } from './files.js';
 import { describeLostAccess, issueUserCertificate, readUserPermissions } from './issuing.js';
 import { describeAccess } from './kit.js';
-import { certificateRejectedError } from './refused.js';
+import { certificateRejectedError } from './errors.js';
 import { describeLastRequest } from './request-state.js';
 import {
   type KitUpdate,

@@ -3,7 +3,7 @@
 import { dayMs } from '#pki';
 import type { AccessEvent } from '../access/history/events.js';
 import { readWaitingRequests } from '../access/records/decisions.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import type { PortalContext } from './context.js';
 
 const shownMs = 30 * dayMs;

@@ -6,7 +6,7 @@ import { pathExists } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command, renderHint } from '../errors/hints.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { removedAdoptedUsers } from '../workspace/adoption.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';

@@ -5,7 +5,7 @@ import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
 import { command, type Hint, type NextStep } from '../errors/hints.js';
 import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { withDirAuthority, withDirLedger } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { listCaFolders } from '../workspace/rotation-stage.js';

@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import { type EtcdClient, hasCode } from '#cluster';
-import { arePermissionsEqual, type EffectivePermissions, readFirstKey, readRolePermissions } from '../access/rights.js';
+import { arePermissionsEqual, type EffectivePermissions, readFirstKey, readRolePermissions } from '../client/permissions.js';
 import type { Hint } from '../errors/hints.js';
-import { type LoadedKit, loadKit } from '../store/client.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { type LoadedKit, loadKit } from '../client/client.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { kitFiles } from '../workspace/layout.js';
 import { readPassword } from '../workspace/passwords.js';
 import { isCertificateRejected, isDenial, type Probe, type ProbedMember } from './members.js';

@@ -2,7 +2,7 @@
 
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { type Hint, renderHint } from '../errors/hints.js';
-import { quoteIfNeeded } from '../text/shown.js';
+import { quoteIfNeeded } from '../util/format.js';
 import type { Reporter } from '../workspace/session.js';
 
 /** What each claim says about its subjects. The keys are part of `--json`. */

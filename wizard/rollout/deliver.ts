@@ -3,7 +3,7 @@
 import { command } from '../errors/hints.js';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { ChangeScope } from '../runtime/driver.js';
-import type { Workspace } from '../workspace/workspace.js';
+import type { Workspace } from '../workspace.js';
 import { blockedSteps, incompleteRolloutError, type PlannedRollout, retryHint, rollOut } from './rollout.js';
 
 /**

@@ -2,7 +2,7 @@
 
 import { formatRelease } from '../packaging/release.js';
 import type { RolloutStep } from '../runtime/driver.js';
-import { pluralize } from '../text/shown.js';
+import { pluralize } from '../util/format.js';
 import type { DeferredStep, Rollout } from './planner.js';
 
 export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {

@@ -5,10 +5,10 @@ import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } fro
 import { hostOfUrl, httpsPortOf } from '../plan/address.js';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../plan/plan.js';
 import type { MemberFacts } from '../runtime/driver.js';
-import { withRootClient } from '../store/client.js';
-import { acceptsConnections, responseTimeoutMs } from '../store/health.js';
-import { findMemberInfo, isJoining } from '../store/membership.js';
-import type { Workspace } from '../workspace/workspace.js';
+import { withRootClient } from '../client/client.js';
+import { acceptsConnections, responseTimeoutMs } from '../client/health.js';
+import { findMemberInfo, isJoining } from '../client/membership.js';
+import type { Workspace } from '../workspace.js';
 import type { ObservedMember, ObservedState } from './planner.js';
 
 export interface Observation {

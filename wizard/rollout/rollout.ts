@@ -4,7 +4,7 @@ import { WizardError } from '../errors/errors.js';
 import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
 import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import { withLock } from '../workspace/lock.js';
-import type { Workspace } from '../workspace/workspace.js';
+import type { Workspace } from '../workspace.js';
 import { deferredLines } from './describe.js';
 import { RolloutExecutor } from './executor.js';
 import { observeUntilStable, offlineObservation } from './observe.js';

@@ -1,6 +1,6 @@
 // What a driver can tell about the data of a member that does not serve.
 
-import { formatMegabytes } from '../text/shown.js';
+import { formatMegabytes } from '../util/format.js';
 
 export interface DataFacts {
   /** `lost`: it had data, which is gone. `damaged`: it has files, but exits because of them. */

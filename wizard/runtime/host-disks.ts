@@ -1,6 +1,6 @@
 import type { WizardError } from '../errors/errors.js';
 import type { Member } from '../plan/plan.js';
-import { formatMegabytes } from '../text/shown.js';
+import { formatMegabytes } from '../util/format.js';
 
 export interface HostBackup {
   readonly name: string;

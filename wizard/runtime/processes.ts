@@ -1,11 +1,23 @@
 // Starts and stops background processes on this machine.
 
+import { join } from 'node:path';
+import type { Variables } from '#templates';
+import { engineFor } from '../engine/engines.js';
+import type { Member, Plan } from '../plan/plan.js';
+import { memberDataFolder, memberFolder } from '../workspace/layout.js';
+import { memberSettings } from './member-settings.js';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { WizardError } from '../errors/errors.js';
 import type { Owner } from '../workspace/ownership.js';
 import { mayBeAlive, type ProcessIdentity } from '../workspace/process-identity.js';
-import type { LaunchCommand } from './local/launch.js';
+
+/** The program of a member. Its settings are in the environment, which holds no secrets. */
+export interface LaunchCommand {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+}
 
 /** Spawns the process in its own session, so that Ctrl-C and closing the terminal do not affect it. */
 export async function spawnDetached(
@@ -70,3 +82,4 @@ export async function stopProcess(name: string, identity: ProcessIdentity): Prom
       pid,
     });
 }
+

@@ -23,3 +23,5 @@ export function runtimeFor(plan: Plan): Runtime {
 /** Whether no member has a process. They then read new files when they start. */
 export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
   (await runtimeFor(plan).driver.stoppedMembers(dir)).length === plan.members.length;
+
+export { allowTunnels } from './hosts/allow-tunnels.js';

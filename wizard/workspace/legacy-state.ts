@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { listFolder, readTextIfPresent } from '#pki';
 import { WizardError } from '../errors/errors.js';
-import { asRecord } from '../text/input.js';
+import { asRecord } from '../util/input.js';
 import { manualPath } from '../version.js';
 import { runFolder } from './layout.js';
 import { rethrowWithOwnerHint } from './ownership.js';

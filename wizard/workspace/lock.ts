@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { ensureFolder, PkiError, privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors/errors.js';
-import { parseJson } from '../text/input.js';
+import { parseJson } from '../util/input.js';
 import { runFolder } from './layout.js';
 import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.js';
 import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.js';

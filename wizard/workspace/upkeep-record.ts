@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { backupSettings, hasCluster, type Plan } from '../plan/plan.js';
 import { runsUnattended } from '../plan/validity.js';
-import { isInFuture } from '../system/future.js';
+import { isInFuture } from '../util/clock-skew.js';
 import { StateSection } from './state.js';
 
 // The result of each task's last run.

@@ -7,7 +7,7 @@ import {
   coversPermissions,
   type Permission,
   unionPermissions,
-} from '../../../wizard/access/rights.js';
+} from '../../../wizard/client/permissions.js';
 import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from '../../../wizard/access/steps.js';
 import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 

@@ -1,4 +1,4 @@
-import { applyArtifacts } from '../../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { samplePlan } from '../plans.js';
 
 // One run of apply as a process of its own, which kills itself at its n-th step: apply-once.js DIR [STEPS].

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
 import { PkiError } from '#pki';
-import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/apply/apply.js';
+import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import type { Plan } from '../../../wizard/plan/plan.js';

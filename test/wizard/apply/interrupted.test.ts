@@ -4,7 +4,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { computePendingSteps } from '../../../wizard/apply/apply.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { judge } from '../../judges.js';
 import { samplePlan } from '../plans.js';
 import { appliedCluster } from '../run/cluster.js';

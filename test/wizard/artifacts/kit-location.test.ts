@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
 import { addKitLookup, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
-import { packedKitFolderName } from '../../../wizard/operations/users/kit-name.js';
+import { packedKitFolderName } from '../../../wizard/operations/portal/kit-name.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';

@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { readInstallation } from '../../../wizard/operations/on-host/installation.js';
+import { readInstallation } from '../../../wizard/operations/upkeep/on-host/installation.js';
 import { CompanyPki } from '../../company-pki.js';
 import { judge } from '../../judges.js';
 import { main, runHere } from '../cli/commands/quorate.js';

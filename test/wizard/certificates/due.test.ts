@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
-import { computePendingSteps } from '../../../wizard/apply/apply.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { collectInventory } from '../../../wizard/certificates/inventory/inventory.js';
 import { isRenewalDue } from '../../../wizard/operations/health/report.js';
 import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';

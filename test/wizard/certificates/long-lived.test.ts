@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { applyArtifacts } from '../../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster, type TestCluster } from '../run/cluster.js';
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import test from 'ava';
 import { newSerial } from '#pki';
 import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { mapConcurrent } from '../../../wizard/execution/concurrent.js';
+import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { withDirLedger } from '../../../wizard/workspace/authority.js';
 import { joined } from '../portal/kits.js';

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
-import { computePendingSteps } from '../../../wizard/apply/apply.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';

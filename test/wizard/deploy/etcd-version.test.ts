@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
 import * as z from 'zod';
-import { planFromAnswers } from '../../../wizard/cli/questions/answers.js';
+import { planFromAnswers } from '../../../wizard/interview/questions/answers.js';
 import { defaultEtcdVersion } from '../../../wizard/engine/etcd-versions.js';
 import { defaultPlan, type Plan } from '../../../wizard/plan/plan.js';
 import type { HostFacts } from '../../../wizard/runtime/hosts/facts.js';

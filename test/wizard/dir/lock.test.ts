@@ -13,7 +13,7 @@ import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { takeLock, withLock } from '../../../wizard/workspace/lock.js';
 import { processIdentity } from '../../../wizard/workspace/process-identity.js';
 import { silentReporter } from '../../../wizard/workspace/session.js';
-import { openWorkspace } from '../../../wizard/workspace/workspace.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { suggestTasks } from '../../../wizard/cli/questions/unfinished.js';
+import { suggestTasks } from '../../../wizard/interview/questions/unfinished.js';
 import type { ClusterHealth, Health } from '../../../wizard/operations/health/health.js';
 import { findProblems } from '../../../wizard/operations/health/problems.js';
 import type { MemberReport } from '../../../wizard/operations/health/report.js';

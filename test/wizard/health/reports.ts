@@ -2,14 +2,14 @@
 
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { problemLines, suggestTasks } from '../../../wizard/cli/questions/unfinished.js';
+import { problemLines, suggestTasks } from '../../../wizard/interview/questions/unfinished.js';
 import type { DoctorCode } from '../../../wizard/doctor/finding.js';
 import type { Health } from '../../../wizard/operations/health/health.js';
 import { observeHealth } from '../../../wizard/operations/health/observe.js';
 import { findProblems } from '../../../wizard/operations/health/problems.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
-import { openWorkspace } from '../../../wizard/workspace/workspace.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
 import type { TestCluster } from '../run/cluster.js';
 
 export interface ExpectedProblem {

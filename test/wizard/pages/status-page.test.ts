@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import test from 'ava';
 import { buildAccessMatrix } from '../../../wizard/access/matrix.js';
-import { fromPlanPermission } from '../../../wizard/access/rights.js';
+import { fromPlanPermission } from '../../../wizard/client/permissions.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
 import { judge } from '../../judges.js';

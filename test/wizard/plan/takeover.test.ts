@@ -1,8 +1,8 @@
 import test from 'ava';
 import type { FlagType } from '../../../wizard/engine/etcd-flags.js';
 import { etcdFlags } from '../../../wizard/engine/etcd-flags.js';
-import { accountForSettings } from '../../../wizard/operations/deploy/takeover/account.js';
-import { fromArguments } from '../../../wizard/operations/deploy/takeover/old-settings.js';
+import { accountForSettings } from '../../../wizard/operations/takeover/kept-settings.js';
+import { fromArguments } from '../../../wizard/operations/takeover/old-settings.js';
 import { withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { Member } from '../../../wizard/plan/plan.js';

@@ -5,7 +5,7 @@ import type { ExecutionContext } from 'ava';
 import type { BrowserContext, Page } from 'playwright-core';
 import { defaultKeyType } from '#pki';
 import { quoteShell } from '#templates';
-import { kitFolderName } from '../../../wizard/operations/users/kit-name.js';
+import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
 import { keyTypesIn } from '../../keys.js';

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import { mapConcurrent } from '../../../wizard/execution/concurrent.js';
+import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import { parseInvitationLink } from '../../../wizard/operations/portal/contact.js';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { submitInvitationCode } from '../../../wizard/portal/client/join.js';

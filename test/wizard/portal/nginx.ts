@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { tryConnect } from '../../../wizard/store/transport.js';
+import { tryConnect } from '../../../wizard/client/transport.js';
 import { freePort } from '../../ports.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { eventually } from '../run/cluster.js';

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { kitFolderName } from '../../../wizard/operations/users/kit-name.js';
+import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
 import { releasedMain } from '../../interop/released.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findInPath } from '../../../wizard/system/find-in-path.js';
+import { findInPath } from '../../../wizard/util/find-in-path.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { portalHere } from './here.js';

@@ -7,7 +7,7 @@ import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { memberFolder } from '../../../wizard/workspace/layout.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { silentReporter } from '../../../wizard/workspace/session.js';
-import { openWorkspace } from '../../../wizard/workspace/workspace.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
 import { runHere } from '../cli/commands/quorate.js';

@@ -1,6 +1,6 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findInPath } from '../../../wizard/system/find-in-path.js';
+import { findInPath } from '../../../wizard/util/find-in-path.js';
 import { judge } from '../../judges.js';
 import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
 

@@ -3,8 +3,8 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
-import { backUpOnHost } from '../../../wizard/operations/on-host/backup.js';
-import { snapshotName } from '../../../wizard/store/snapshot-save.js';
+import { backUpOnHost } from '../../../wizard/operations/upkeep/on-host/backup.js';
+import { snapshotName } from '../../../wizard/client/snapshot-save.js';
 import { authorityKeyId } from '../../../wizard/workspace/cluster-authorities.js';
 import { recordRestoredCluster } from '../../../wizard/workspace/restore-history.js';
 import { judge } from '../../judges.js';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { connectAsRoot } from '../../../wizard/store/client.js';
+import { connectAsRoot } from '../../../wizard/client/client.js';
 import { releasedMain } from '../../interop/released.js';
 import { mountNamespace, withMountNamespace } from '../../mounts.js';
 import { temporaryFolder } from '../apply/folder.js';

@@ -6,7 +6,7 @@ import { verifyAccess } from '../../../wizard/access/verify.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { checkApiServerUser } from '../../../wizard/operations/apply/scoped/bootstrap.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { connectAsRoot } from '../../../wizard/store/client.js';
+import { connectAsRoot } from '../../../wizard/client/client.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, plannedCluster } from './cluster.js';
 

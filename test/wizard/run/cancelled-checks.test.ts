@@ -2,13 +2,13 @@ import test from 'ava';
 import { testKit } from '../../../wizard/access/try-kit.js';
 import { asCancelled } from '../../../wizard/errors/errors.js';
 import { chooseBackup } from '../../../wizard/operations/recovery/backup.js';
-import { withRootClient } from '../../../wizard/store/client.js';
-import { requestHealth, tlsHandshake } from '../../../wizard/store/handshake.js';
-import { checkQuorumWithout, findLeader } from '../../../wizard/store/membership.js';
+import { withRootClient } from '../../../wizard/client/client.js';
+import { requestHealth, tlsHandshake } from '../../../wizard/client/handshake.js';
+import { checkQuorumWithout, findLeader } from '../../../wizard/client/membership.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { silentReporter } from '../../../wizard/workspace/session.js';
-import { openWorkspace } from '../../../wizard/workspace/workspace.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
 import { appliedCluster } from './cluster.js';
 
 test('a check that is cancelled reports no problem of the cluster, a kit or a backup', async (t) => {

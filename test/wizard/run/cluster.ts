@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import type { KeyType } from '#pki';
-import { applyArtifacts } from '../../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
 import { mayBeAlive } from '../../../wizard/workspace/process-identity.js';

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dayMs } from '#pki';
-import { backUpOnHost, goodBackup } from '../../../wizard/operations/on-host/backup.js';
+import { backUpOnHost, goodBackup } from '../../../wizard/operations/upkeep/on-host/backup.js';
 import { authorityKeyId } from '../../../wizard/workspace/cluster-authorities.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { stableNodePath } from '../../../wizard/system/macos.js';
+import { stableNodePath } from '../../../wizard/util/macos.js';
 import { portalFiles, portalFolder } from '../../../wizard/workspace/layout.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';

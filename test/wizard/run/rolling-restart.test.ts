@@ -5,7 +5,7 @@ import { LocalDriver } from '../../../wizard/runtime/local/driver.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { silentReporter } from '../../../wizard/workspace/session.js';
-import { openWorkspace } from '../../../wizard/workspace/workspace.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
 import { appliedCluster } from './cluster.js';
 
 test('a restart is refused if the leader has failed since it was planned, and the error names the leader', async (t) => {

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { snapshotName } from '../../../wizard/store/snapshot-save.js';
+import { snapshotName } from '../../../wizard/client/snapshot-save.js';
 import { succeed } from '../restore/clusters.js';
 import { appliedCluster } from '../run/cluster.js';
 import { readState, writeState } from '../state.js';

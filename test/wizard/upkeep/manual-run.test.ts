@@ -1,4 +1,4 @@
-import { findRenewalGap } from '../../../wizard/operations/upkeep/renewal.js';
+import { findRenewalGap } from '../../../wizard/operations/timer/renewal.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { judge } from '../../judges.js';
 import { main } from '../cli/commands/quorate.js';

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
-import { checkRootJobDir, checkRootJobInput } from '../../../wizard/operations/upkeep/root-job.js';
+import { checkRootJobDir, checkRootJobInput } from '../../../wizard/operations/timer/root-job.js';
 import { runReloadCommand, saveReloadCommand } from '../../../wizard/portal/client/reload.js';
 import { asRoot } from '../../judges.js';
 import { shell } from '../../shell.js';

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { dayMs } from '#pki';
 import { upkeepUnits } from '../../../templates/units.js';
-import { cronLine } from '../../../wizard/operations/upkeep/timer.js';
+import { cronLine } from '../../../wizard/operations/timer/timer.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { readManagedCertificates } from '../../../wizard/certificates/renew/held.js';
+import { readManagedCertificates } from '../../../wizard/certificates/managed.js';
 import { updateCrl } from '../../../wizard/certificates/revoking.js';
-import type { Context } from '../../../wizard/cli/commands/command.js';
+import type { Context } from '../../../wizard/cli/command.js';
 import { renewCertificates } from '../../../wizard/operations/upkeep/certificates.js';
 import { renewCrl } from '../../../wizard/operations/upkeep/revocations.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';

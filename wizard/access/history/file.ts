@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { pathExists, privateMode, readText, replaceFile } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { memoizeRecent } from '../../execution/cached.js';
-import { parseJson } from '../../text/input.js';
+import { memoizeRecent } from '../../util/cached.js';
+import { parseJson } from '../../util/input.js';
 import { historyFile } from '../../workspace/layout.js';
 import { withStateLock } from '../../workspace/lock.js';
 import {

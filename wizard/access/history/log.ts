@@ -1,7 +1,7 @@
 // What the history says about each user and role now. Pure.
 
 import { coversIntervals } from '#cluster';
-import { type EffectivePermissions, toEffectivePermissions } from '../rights.js';
+import { type EffectivePermissions, toEffectivePermissions } from '../../client/permissions.js';
 import type { AccessEvent, AccessHistory } from './events.js';
 import { grantsFromHistory, type RoleGrant } from './grants.js';
 

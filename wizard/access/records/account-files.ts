@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { readJsonFile } from './json-file.js';
 import { type PortalUser, portalUserSchema } from './people.js';
 import { decryptValue, encryptValue, recordKeyId } from './sealed.js';

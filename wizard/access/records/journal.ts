@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
 import { HistoryFile } from '../history/file.js';
 import { AccountFiles } from './account-files.js';

@@ -1,7 +1,7 @@
 import type * as z from 'zod';
 import { readTextIfPresent } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { parseJson } from '../../text/input.js';
+import { parseJson } from '../../util/input.js';
 
 /** @returns undefined if there is no file. @throws WizardError `files-refused`, with `remedy` as its hint, if it is damaged */
 export async function readJsonFile<Value>(

@@ -1,7 +1,7 @@
 import { WizardError } from '../../errors/errors.js';
 import { confusableSkeleton } from '../../plan/look-alikes.js';
 import { rootUserAndRole } from '../../plan/plan.js';
-import { quoteValue } from '../../text/shown.js';
+import { quoteValue } from '../../util/format.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 /** @param reason for the log and for administrators */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type * as z from 'zod';
 import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation, rangeOperation } from '#cluster';
 import { readText } from '#pki';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { portalFiles } from '../../workspace/layout.js';
 import { type PortalKeyFile, parsePortalKeyFile } from './key-file.js';
 

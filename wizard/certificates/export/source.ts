@@ -15,7 +15,7 @@ import {
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
-import { didYouMean } from '../../text/nearest.js';
+import { didYouMean } from '../../util/nearest.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import { plannedCertificates } from '../planned.js';

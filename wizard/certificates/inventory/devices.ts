@@ -5,10 +5,10 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { certificateDeviceId, type Device, listDevices } from '../../access/records/devices.js';
 import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.js';
 import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
-import { quoteIfNeeded } from '../../text/shown.js';
-import { dueTime, type InventoryContext, type Observation, parseValidity, type Validity } from './entry.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import { dueTime, type InventoryContext, type Observation, parseValidity, type Validity } from '../due.js';
 import { unobserved } from './unobserved.js';
 
 export const renewDeviceHint =

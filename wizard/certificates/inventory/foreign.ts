@@ -1,5 +1,6 @@
 // Certificates on hosts that Quorate did not set up: members that another tool runs, and Kubernetes API servers.
 
+import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { type LeafProfile, parseCertificate } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
@@ -8,17 +9,9 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
 import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
-import { type InventoryContext, type Observation, parseValidity } from './entry.js';
+import { type InventoryContext, type Observation, parseValidity } from '../due.js';
 import { fetchServedCertificates } from './served.js';
 import { unobserved } from './unobserved.js';
-
-/** The profile of each certificate, by its path in kubeadm's folder. */
-export const kubeadmProfiles: Readonly<Record<string, LeafProfile>> = {
-  'etcd/server.crt': 'server',
-  'etcd/peer.crt': 'peer',
-  'etcd/healthcheck-client.crt': 'healthcheck-client',
-  'apiserver-etcd-client.crt': 'apiserver-etcd-client',
-};
 
 /** A host that only runs etcd may lack the API server's. @throws WizardError `host-failed`, `host-unfit` */
 export async function readKubeadmFiles(shell: RootShell, folder: string, { name }: Member, signal: AbortSignal) {

@@ -5,7 +5,7 @@ import { type Certificate, inspectCertificate, isSignedBy, readCertificates } fr
 import { command } from '../../errors/hints.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import { isIpAddress } from '../../plan/address.js';
-import { isReadDenied } from '../../system/file-access.js';
+import { isReadDenied } from '../../util/file-access.js';
 import { addFixCommands } from './next-command.js';
 import { withRepairHints } from './repair.js';
 import type { VerifyTarget } from './subject.js';

@@ -20,7 +20,7 @@ import {
   type HealthResponse,
   requestHealth,
   tlsHandshake,
-} from '../../store/handshake.js';
+} from '../../client/handshake.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 

@@ -12,7 +12,7 @@ import {
 } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { trustBundlePath } from '../../workspace/rotation-stage.js';

@@ -8,11 +8,11 @@ import { command, renderHint } from '../../errors/hints.js';
 import { clientCaHint } from '../../operations/adopt/client-ca.js';
 import { expiredCertificatesHint } from '../../operations/adopt/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import { tlsHandshake } from '../../store/handshake.js';
-import { pluralize, quoteValue } from '../../text/shown.js';
+import { tlsHandshake } from '../../client/handshake.js';
+import { pluralize, quoteValue } from '../../util/format.js';
 import { passwordVariable } from '../given-secrets.js';
-import type { Context } from './command.js';
-import type { Options } from './options.js';
+import type { Context } from '../command.js';
+import type { Options } from '../catalogue/options.js';
 import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
 
 /** Tutorials often give the server a certificate without names, which no address can match. */

@@ -4,7 +4,7 @@ import { emptyCrlNote, ensureFolder, publicMode, readClientFiles, writeNewFile }
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { importCa } from '../../certificates/ca.js';
-import { importCaHistory } from '../../certificates/earlier.js';
+import { importCaHistory } from '../../certificates/ca-history.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { toDoctorReport } from '../../doctor/skipped.js';
@@ -16,22 +16,22 @@ import { describeLimits } from '../../operations/adopt/behaviour.js';
 import { tryImportedRevocations } from '../../operations/adopt/client-ca.js';
 import { recordClientsNear } from '../../operations/adopt/clients.js';
 import { enableAuthHint } from '../../operations/adopt/hints.js';
-import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/look.js';
+import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/inspect.js';
 import { detectExternalManager } from '../../operations/adopt/owner.js';
 import { refreshAdoptedMembers, requireOneCluster } from '../../operations/adopt/refresh.js';
 import { withTemporaryClient } from '../../operations/adopt/temporary-client.js';
-import { applyPlanFiles } from '../../operations/apply/files.js';
+import { applyPlanFiles } from '../../operations/plan-files.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { pluralize } from '../../text/shown.js';
+import { pluralize } from '../../util/format.js';
 import { requireSameCa } from '../../workspace/adopted-ca.js';
 import { adoptedHeader, recordAdoptedMembers, recordAdoptedUsers } from '../../workspace/adoption.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { planFile, runFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { reopenWorkspace } from '../../workspace/workspace.js';
+import { reopenWorkspace } from '../../workspace.js';
 import { printPlanFinding } from '../report.js';
 import {
   keepCredentials,
@@ -43,9 +43,9 @@ import {
 } from './adopt-credentials.js';
 import { connectionHint, sayNext, sayWritten } from './adopt-messages.js';
 import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.js';
-import type { Context } from './command.js';
+import type { Context } from '../command.js';
 import { printDoctorFindings, withAllEndpoints } from './doctor.js';
-import { type Options, resolveOptionalPath } from './options.js';
+import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import { findPlan } from './plan-file.js';
 import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
 

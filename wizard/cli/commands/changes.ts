@@ -1,11 +1,11 @@
 // Prints the differences between the plan and the running cluster.
 
-import type { Change } from '../../operations/apply/change.js';
-import { isAutomatic } from '../../operations/apply/change.js';
+import type { Change } from '../../operations/edits/change.js';
+import { isAutomatic } from '../../operations/edits/change.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
-import { pluralize } from '../../text/shown.js';
+import { pluralize } from '../../util/format.js';
 import type { Terminal } from '../terminal.js';
 
 const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-'] } as const;

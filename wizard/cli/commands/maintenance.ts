@@ -2,7 +2,7 @@ import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
-import { warnOfAlarms } from '../../operations/health/alarms.js';
+import { warnOfAlarms } from '../../operations/start/alarms.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import {
   alarmKinds,
@@ -10,13 +10,13 @@ import {
   currentRevision,
   defragmentSequentially,
   respondingMembers,
-} from '../../store/maintenance.js';
-import { escapeInvisible, formatMegabytes } from '../../text/shown.js';
+} from '../../client/maintenance.js';
+import { escapeInvisible, formatMegabytes } from '../../util/format.js';
 import { reportError } from '../report.js';
-import type { Context } from './command.js';
+import type { Context } from '../command.js';
 import { requireConfirmation } from './confirm.js';
 import { refuseOnHost } from './on-host.js';
-import type { Options } from './options.js';
+import type { Options } from '../catalogue/options.js';
 import { readPlan } from './plan-file.js';
 import { withClient } from './store-connection.js';
 

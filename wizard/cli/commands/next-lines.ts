@@ -3,9 +3,9 @@ import { quoteShellIfNeeded } from '#templates';
 import { command } from '../../errors/hints.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
-import { findInPath } from '../../system/find-in-path.js';
+import { findInPath } from '../../util/find-in-path.js';
 import { kitFiles } from '../../workspace/layout.js';
-import type { Context } from './command.js';
+import type { Context } from '../command.js';
 
 // Suggested next commands.
 
@@ -60,7 +60,7 @@ export async function suggestUpkeep(
   if (started.length < plan.members.length) return;
   const [{ readUpkeepResults }, { hasTimer }] = await Promise.all([
     import('../../workspace/upkeep-record.js'),
-    import('../../operations/upkeep/timer.js'),
+    import('../../operations/timer/timer.js'),
   ]);
   if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
   terminal.next('for daily backups and renewed certificates', command('upkeep --install'));

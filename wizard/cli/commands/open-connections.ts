@@ -9,12 +9,12 @@ import type { EndedCredentials } from '../../operations/credentials/end.js';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../../operations/credentials/list.js';
 import { reportWhatStillWorks } from '../../operations/credentials/report.js';
 import { verifyEndedCredentials } from '../../operations/credentials/verify.js';
-import { deliverRevocations, uploadCertificates } from '../../operations/deliveries/certificates.js';
+import { deliverRevocations, uploadCertificates } from '../../operations/deliver-certificates.js';
 import type { Plan } from '../../plan/plan.js';
 import { reportVerifications, type Verification } from '../../probes/verification.js';
-import { openWorkspace } from '../../workspace/workspace.js';
-import { confirm } from '../questions/ask.js';
-import type { Context, GlobalOptions } from './command.js';
+import { openWorkspace } from '../../workspace.js';
+import { confirm } from '../prompts/ask.js';
+import type { Context, GlobalOptions } from '../command.js';
 
 export const unobservedConnectionsWarning =
   'etcd keeps serving connections that are already open; to close them, restart any running members one at a time';

@@ -6,7 +6,7 @@ import { readText } from '#pki';
 import { parsePlanText } from '../../plan/parse.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
 import { planFile } from '../../workspace/layout.js';
-import type { Context } from './command.js';
+import type { Context } from '../command.js';
 
 export function noteOtherKit({ environment, terminal, dir }: Context, plan: Plan, used: 'kit' | 'dir'): void {
   const endpoints = environment.ETCDCTL_ENDPOINTS;

@@ -1,3 +1,4 @@
+import { allowTunnels } from '../../runtime/runtimes.js';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { modeOf, pathExists, readTextIfPresent } from '#pki';
@@ -10,7 +11,7 @@ import { currentSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { readDirKeyType } from '../../workspace/key-type.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
 import { printPlanFinding } from '../report.js';
-import { type Context, defaultDir } from './command.js';
+import { type Context, defaultDir } from '../command.js';
 import { noteOtherKit } from './other-kit.js';
 
 interface ReadOptions {
@@ -27,7 +28,7 @@ export async function findPlan(context: Context, { allWarnings }: ReadOptions = 
   const { plan, warnings } = parsePlanText(text, path, await readDirKeyType(dir));
   for (const warning of warnings) if (allWarnings || !warning.isMinor) printPlanFinding(terminal, warning);
   if (!context.hasDirOption) noteOtherKit(context, plan, 'dir');
-  currentSshPool()?.allowTunnels(plan, dir);
+  allowTunnels(plan, dir);
   return plan;
 }
 

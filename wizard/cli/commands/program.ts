@@ -6,9 +6,9 @@ import type { Platform } from '../../packaging/contents.js';
 import { buildDebianPackage } from '../../packaging/debian.js';
 import { buildContainerImage, chooseImagePlatform } from '../../packaging/image.js';
 import { choosePlatform, cpuNames } from '../../packaging/platform.js';
-import { formatMegabytes } from '../../text/shown.js';
-import type { Context } from './command.js';
-import type { Options } from './options.js';
+import { formatMegabytes } from '../../util/format.js';
+import type { Context } from '../command.js';
+import type { Options } from '../catalogue/options.js';
 
 /** An output format, identified by the file name extension. */
 interface Form {

@@ -11,7 +11,7 @@ import {
   readMemberConfig,
 } from '#cluster/server';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
-import { tuneGarbageCollector } from '../../system/v8-flags.js';
+import { tuneGarbageCollector } from '../../util/v8-flags.js';
 import { version } from '../../version.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
 

@@ -10,14 +10,14 @@ import { type Health, ifReadable } from '../../operations/health/health.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { areOperational, isRenewalDue } from '../../operations/health/report.js';
 import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../operations/health/summary.js';
-import type { HostInstallation } from '../../operations/on-host/installation.js';
+import type { HostInstallation } from '../../operations/upkeep/on-host/installation.js';
 import { type Plan, portalUrl } from '../../plan/plan.js';
 import { readRestoreHistory } from '../../workspace/restore-history.js';
-import { openWorkspace } from '../../workspace/workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { writeOutput } from '../output.js';
-import type { Context } from './command.js';
+import type { Context } from '../command.js';
 import { findHostInstallation } from './on-host.js';
-import type { Options } from './options.js';
+import type { Options } from '../catalogue/options.js';
 import { readPlan } from './plan-file.js';
 import {
   healthOf,

@@ -1,7 +1,7 @@
 import { formatEndDate, resolveEndDate } from '../../plan/until.js';
-import type { Options } from './options.js';
+import type { Options } from '../catalogue/options.js';
 
-export { explainGrantExpiry } from '../../operations/upkeep/grant-expiry.js';
+export { explainGrantExpiry } from '../../operations/timer/grant-expiry.js';
 export { noEndDate } from '../../plan/until.js';
 
 /** Converts `--until`, a date or a duration, to the plan's format. @throws WizardError `usage` */

@@ -8,14 +8,14 @@ import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command, withoutCaller } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
 import { usageError } from '../../errors/usage.js';
-import type { HostInstallation } from '../../operations/on-host/installation.js';
-import { findTimerProblem } from '../../operations/upkeep/renewal.js';
+import type { HostInstallation } from '../../operations/upkeep/on-host/installation.js';
+import { findTimerProblem } from '../../operations/timer/renewal.js';
 import {
   checkRootJobDir,
   checkRootJobInput,
   findUserWritablePath,
   jobRunsAsRoot,
-} from '../../operations/upkeep/root-job.js';
+} from '../../operations/timer/root-job.js';
 import {
   cronLine,
   hasSystemd,
@@ -25,9 +25,9 @@ import {
   ownCommand,
   removeTimer,
   timerUnitName,
-} from '../../operations/upkeep/timer.js';
-import { checkUnattendedLogin } from '../../operations/upkeep/timer-login.js';
-import { notRunFinding, runTimerNow } from '../../operations/upkeep/timer-run.js';
+} from '../../operations/timer/timer.js';
+import { checkUnattendedLogin } from '../../operations/timer/login.js';
+import { notRunFinding, runTimerNow } from '../../operations/timer/last-run.js';
 import { formatIsoSeconds, runUpkeep, type UpkeepListener } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -43,9 +43,9 @@ import {
 } from '../../workspace/upkeep-record.js';
 import { readSecretFromFd } from '../given-secrets.js';
 import { reportError } from '../report.js';
-import type { Context } from './command.js';
+import type { Context } from '../command.js';
 import { findHostInstallation } from './on-host.js';
-import { type Options, resolveOptionalPath } from './options.js';
+import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import { readPlanOrStandalone } from './plan-file.js';
 import { runUpkeepGuarded } from './upkeep-guard.js';
 
@@ -106,7 +106,7 @@ async function upkeepOnHost(
       "on a member's host, upkeep takes no options: quorate deploy configures it from upkeep.onHosts",
       'quorate status shows its results',
     );
-  const { runHostUpkeep } = await import('../../operations/on-host/upkeep.js');
+  const { runHostUpkeep } = await import('../../operations/upkeep/on-host/upkeep.js');
   const job = {
     ...context,
     installation,

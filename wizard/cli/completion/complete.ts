@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { shells } from '#templates';
 import { keyTypes } from '../../plan/values.js';
 import { kitsFolder, membersFolder } from '../../workspace/layout.js';
-import { commandGroups, commands } from '../commands/catalogue.js';
-import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../commands/command.js';
+import { commandGroups, commands } from '../catalogue/catalogue.js';
+import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../command.js';
 
 /** A completion for the current word. The shell completes files and folders itself. */
 export interface CompletionCandidate {

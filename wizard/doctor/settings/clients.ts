@@ -1,7 +1,7 @@
 // Checks the programs that connect to etcd: its gRPC proxy, the Kubernetes API server, and kubeadm.
 
 import { isLoopback } from '../../plan/address.js';
-import { quoteValue } from '../../text/shown.js';
+import { quoteValue } from '../../util/format.js';
 import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.js';
 import { parseUrl } from './member.js';
 import { certificateFindings, type FileCheckOptions, readablePath, readCertificateIfPresent } from './named-files.js';

@@ -3,7 +3,7 @@
 import { cipherSuiteNames } from '#cluster/settings';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { etcdFlags, type FlagType } from '../../engine/etcd-flags.js';
-import { didYouMean } from '../../text/nearest.js';
+import { didYouMean } from '../../util/nearest.js';
 import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
 import { type MemberUrl, parseUrl } from './member.js';
 import { isResolved } from './values.js';

@@ -3,8 +3,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { isReadDenied } from '../../system/file-access.js';
-import { valueAt } from '../../text/input.js';
+import { isReadDenied } from '../../util/file-access.js';
+import { valueAt } from '../../util/input.js';
 import type { DoctorFinding } from '../finding.js';
 import { doctorSkippedFinding, doctorWarningFinding } from '../finding.js';
 

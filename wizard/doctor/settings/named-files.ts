@@ -16,8 +16,8 @@ import {
 import { withRepairHints } from '../../certificates/verify/repair.js';
 import { isReleaseBefore } from '../../engine/etcd-flags.js';
 import { isUnspecified } from '../../plan/address.js';
-import { isReadDenied } from '../../system/file-access.js';
-import { quoteValue } from '../../text/shown.js';
+import { isReadDenied } from '../../util/file-access.js';
+import { quoteValue } from '../../util/format.js';
 import { caFileFindings } from '../ca-file.js';
 import { isOfOtherCa } from '../connection.js';
 import {

@@ -5,7 +5,7 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { quoteShellIfNeeded } from '#templates';
-import { isReadDenied } from '../../system/file-access.js';
+import { isReadDenied } from '../../util/file-access.js';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorSkippedFinding } from '../finding.js';
 import { isMissing } from './machine.js';
 import { type ConfiguredMember, tlsFlagPrefixes } from './member.js';

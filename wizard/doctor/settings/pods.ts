@@ -1,7 +1,7 @@
 // Checks the pod that a member runs in.
 
 import { isReleaseBefore } from '../../engine/etcd-flags.js';
-import { asRecord } from '../../text/input.js';
+import { asRecord } from '../../util/input.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.js';
 import { findContainingMount } from './sources/container.js';

@@ -20,7 +20,7 @@ import {
 } from '../../plan/plan.js';
 import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
-import { quoteValue } from '../../text/shown.js';
+import { quoteValue } from '../../util/format.js';
 
 /** A member as it is now. */
 export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {

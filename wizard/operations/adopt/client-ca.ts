@@ -17,8 +17,8 @@ import {
 } from '../../probes/members.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
-import { readAdminTls } from '../../store/client.js';
-import { quoteValue } from '../../text/shown.js';
+import { readAdminTls } from '../../client/client.js';
+import { quoteValue } from '../../util/format.js';
 import { requireAdoptedCa } from '../../workspace/adopted-ca.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';

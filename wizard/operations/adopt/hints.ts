@@ -2,7 +2,7 @@
 
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import { quoteIfNeeded } from '../../text/shown.js';
+import { quoteIfNeeded } from '../../util/format.js';
 import type { KnownClient } from '../../workspace/adoption.js';
 
 const maxNames = 10;

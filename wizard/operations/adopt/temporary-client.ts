@@ -8,7 +8,7 @@ import { ClientAuthority, generateKey, keyToPem, pemOf, privateMode } from '#pki
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { usageError } from '../../errors/usage.js';
 import { rootUserAndRole } from '../../plan/plan.js';
-import type { Credentials } from '../../store/handshake.js';
+import type { Credentials } from '../../client/handshake.js';
 
 const validity = { days: 1, minutes: 15 };
 

@@ -19,22 +19,22 @@ import { applyAccessChange, planAccessChange, planRoleChange } from '../../acces
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { effectiveRolePermissions } from '../../access/users-and-roles.js';
 import { verifyAccess } from '../../access/verify.js';
-import { formatPermissions } from '../../access/words.js';
+import { formatPermissions } from '../../access/format-keys.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
-import { withRootClient } from '../../store/client.js';
-import { quoteIfNeeded } from '../../text/shown.js';
+import { withRootClient } from '../../client/client.js';
+import { quoteIfNeeded } from '../../util/format.js';
 import { withDirLedger } from '../../workspace/authority.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { endCredentials } from '../credentials/end.js';
-import type { LiveMembers } from '../members/live.js';
-import { observeLiveMembers, reachablePlan } from '../members/live.js';
-import { validUserCertificates } from '../users/certificates.js';
-import type { Change } from './change.js';
-import { automaticChange, manualChange } from './change.js';
-import type { ChangeList, ListOptions } from './members/phase.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { observeLiveMembers, reachablePlan } from '../member-state/live.js';
+import { validUserCertificates } from '../credentials/certificates.js';
+import type { Change } from '../edits/change.js';
+import { automaticChange, manualChange } from '../edits/change.js';
+import type { ChangeList, ListOptions } from './member-phase/phase.js';
 
 interface Deleted {
   readonly users: readonly string[];

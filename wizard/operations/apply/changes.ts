@@ -1,8 +1,8 @@
 // What differs between the plan and the running cluster. `plan`, `apply`, `status` and the library all show this list.
 
 import { basename, dirname } from 'node:path';
-import type { ApplyStep } from '../../apply/apply.js';
-import { computePendingSteps, stepSummary } from '../../apply/apply.js';
+import type { ApplyStep } from '../../artifacts/apply.js';
+import { computePendingSteps, stepSummary } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
@@ -10,23 +10,23 @@ import type { Member } from '../../plan/plan.js';
 import { kitsFolder, memberFiles } from '../../workspace/layout.js';
 import type { Reporter } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
-import type { Workspace } from '../../workspace/workspace.js';
-import { findAddedMembers } from '../members/added.js';
-import type { LiveMembers } from '../members/live.js';
-import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../members/live.js';
+import type { Workspace } from '../../workspace.js';
+import { findAddedMembers } from '../member-state/added.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { listAccessChanges } from './access.js';
-import { listAuthorityChanges } from './authority.js';
-import type { Change } from './change.js';
-import { automaticChange, isAutomatic, refusedChange, summarizeChanges } from './change.js';
-import { findRefusedInputs } from './inputs.js';
-import { listKeyTypeChanges } from './key-types.js';
-import { findLockouts } from './lockouts.js';
-import { manualMembers } from './members/manual.js';
-import type { ChangeList, ListOptions } from './members/phase.js';
-import { memberPhaseOf } from './members/phases.js';
+import { listAuthorityChanges } from '../edits/authority.js';
+import type { Change } from '../edits/change.js';
+import { automaticChange, isAutomatic, refusedChange, summarizeChanges } from '../edits/change.js';
+import { findRefusedInputs } from '../edits/inputs.js';
+import { listKeyTypeChanges } from '../edits/key-types.js';
+import { findLockouts } from '../edits/lockouts.js';
+import { manualMembers } from './member-phase/manual.js';
+import type { ChangeList, ListOptions } from './member-phase/phase.js';
+import { memberPhaseOf } from './member-phase/phases.js';
 import { listPortalChanges } from './portal.js';
-import { findMissingMembers, findRefusedEdits } from './refusals.js';
-import { listSurroundingChanges } from './surroundings.js';
+import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
+import { listSurroundingChanges } from './integrations.js';
 
 export interface PlannedApply extends ChangeList {
   readonly live: LiveMembers;

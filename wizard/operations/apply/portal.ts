@@ -9,7 +9,7 @@ import { installerHint } from '../../runtime/installer-hints.js';
 import { resolveHost } from '../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../runtime/ssh/this-machine.js';
 import { portalFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import {
   hadBackgroundPortal,
   isBackgroundPortalAlive,
@@ -19,8 +19,8 @@ import {
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { startPortalOnHost } from '../portal/start.js';
 import { readPortalTarget } from '../portal/stranded-kits.js';
-import type { Change } from './change.js';
-import { automaticChange, manualChange } from './change.js';
+import type { Change } from '../edits/change.js';
+import { automaticChange, manualChange } from '../edits/change.js';
 
 /** Whether Quorate can start it: beside a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {

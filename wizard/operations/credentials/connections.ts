@@ -12,11 +12,11 @@ import type { NextStep } from '../../errors/hints.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { rootTls } from '../../store/versions.js';
-import { quoteIfNeeded } from '../../text/shown.js';
+import { rootTls } from '../../client/versions.js';
+import { quoteIfNeeded } from '../../util/format.js';
 import type { Session } from '../../workspace/session.js';
-import type { Workspace } from '../../workspace/workspace.js';
-import { tryAsRoot } from '../users/report.js';
+import type { Workspace } from '../../workspace.js';
+import { tryAsRoot } from './observe.js';
 
 /** A process's start time is relative to the boot time, which Linux rounds down to a second. */
 const startTimeErrorSeconds = 1;

@@ -10,11 +10,11 @@ import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { isAccepted } from '../../probes/revocations.js';
 import { membersOf, type Verification } from '../../probes/verification.js';
-import { formatTimestamp, quoteIfNeeded } from '../../text/shown.js';
+import { formatTimestamp, quoteIfNeeded } from '../../util/format.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import type { Session } from '../../workspace/session.js';
-import { validUserCertificates } from '../users/certificates.js';
-import { observeStore } from '../users/report.js';
+import { validUserCertificates } from './certificates.js';
+import { observeStore } from './observe.js';
 import { type OpenConnections, observeOpenConnections } from './connections.js';
 
 export type Credential =

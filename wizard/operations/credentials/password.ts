@@ -11,7 +11,7 @@ import type { Plan } from '../../plan/plan.js';
 import { kitFiles, kitFolder } from '../../workspace/layout.js';
 import { generatePassword } from '../../workspace/passwords.js';
 import type { Session } from '../../workspace/session.js';
-import { tryAsRoot } from '../users/report.js';
+import { tryAsRoot } from './observe.js';
 
 export interface ReplacedPassword {
   readonly user: string;

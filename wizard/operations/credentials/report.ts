@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { groupByUser } from '../../access/history/grants.js';
 import { command } from '../../errors/hints.js';
-import { quoteIfNeeded } from '../../text/shown.js';
+import { quoteIfNeeded } from '../../util/format.js';
 import { kitFiles } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
 import type { EndedCredentials } from './end.js';

@@ -2,9 +2,9 @@ import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { deleteUser } from '../../access/reconcile.js';
 import { deletePortalUserRecord } from '../../access/records/people.js';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
-import { withRootClient } from '../../store/client.js';
+import { withRootClient } from '../../client/client.js';
 import type { Session } from '../../workspace/session.js';
 
 const timeoutMs = 10_000;

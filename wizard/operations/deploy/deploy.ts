@@ -20,11 +20,11 @@ import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/rem
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Workspace } from '../../workspace/workspace.js';
-import { findAddedMembers, withoutMembers } from '../members/added.js';
-import { joinAddedMembers, prepareAddedMembers } from '../members/join.js';
-import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../members/live.js';
-import { describeAbsentMembers, requireAllMembersPlanned } from '../members/unplanned.js';
+import type { Workspace } from '../../workspace.js';
+import { findAddedMembers, withoutMembers } from '../member-state/added.js';
+import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
+import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
 
 export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {

@@ -5,7 +5,7 @@ import type { Member } from '../../plan/plan.js';
 import { Host } from '../../runtime/hosts/host.js';
 import { preflightNewCluster } from '../../runtime/hosts/new-cluster.js';
 import { connectAllOrThrow } from '../../runtime/ssh/connect.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 /** DIR need not exist. @throws WizardError `host-failed`, `host-unfit` */
 export const checkNewHosts = (workspace: Workspace, release: ReleaseOptions): Promise<void> =>

@@ -3,9 +3,9 @@ import { command } from '../../errors/hints.js';
 import { canonicalHost, hostOfUrl } from '../../plan/address.js';
 import { hasPeerNetwork } from '../../plan/plan.js';
 import type { PreflightDetails } from '../../runtime/hosts/preflight.js';
-import type { Workspace } from '../../workspace/workspace.js';
-import { type Change, refusedChange } from '../apply/change.js';
-import type { LiveMembers } from '../members/live.js';
+import type { Workspace } from '../../workspace.js';
+import { type Change, refusedChange } from '../edits/change.js';
+import type { LiveMembers } from '../member-state/live.js';
 
 /** Names the edits behind a failed preflight check: a member was given another folder or server, where its data is not. */
 export function findDataLeftBehind(

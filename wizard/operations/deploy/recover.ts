@@ -18,7 +18,7 @@ import {
   serialsNotRevokedInDir,
 } from '../../workspace/authority-history.js';
 import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { supersedeHostDirCopies } from '../sharing/share.js';
 
 const identify = (workspace: Workspace) =>

@@ -2,7 +2,7 @@
 
 import { accessDriftFindings, authFindings } from '../../doctor/access.js';
 import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
-import { quoteIfNeeded } from '../../text/shown.js';
+import { quoteIfNeeded } from '../../util/format.js';
 import { describeOpenConnections, restartSteps } from '../credentials/connections.js';
 import { type Health, ifReadable } from './health.js';
 

@@ -2,11 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { formatHexId } from '#cluster';
-import { successfulResults } from '../../execution/concurrent.js';
+import { successfulResults } from '../../util/concurrent.js';
 import type { Member } from '../../plan/plan.js';
-import { withRootClient } from '../../store/client.js';
-import { responseTimeoutMs } from '../../store/health.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import { withRootClient } from '../../client/client.js';
+import { responseTimeoutMs } from '../../client/health.js';
+import type { Workspace } from '../../workspace.js';
 
 /** What one member reports. A field is undefined if its request failed. */
 export interface MemberView {

@@ -2,16 +2,16 @@
 
 import { join } from 'node:path';
 import { daysLeft, inspectKeyPair, readCertificate } from '#pki';
-import type { InventoryEntry, Observation } from '../../certificates/inventory/entry.js';
-import { needsRenewal } from '../../certificates/inventory/entry.js';
+import type { InventoryEntry, Observation } from '../../certificates/due.js';
+import { needsRenewal } from '../../certificates/due.js';
 import { endpointOfUrl, fetchServed } from '../../certificates/inventory/served.js';
 import { unobserved } from '../../certificates/inventory/unobserved.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
-import { responseTimeoutMs } from '../../store/health.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { responseTimeoutMs } from '../../client/health.js';
 import { issuedFolder, kitsFolder } from '../../workspace/layout.js';
 import { trustBundlePath } from '../../workspace/rotation-stage.js';
-import type { HostInstallation } from '../on-host/installation.js';
-import { certificatePaths } from '../on-host/installation.js';
+import type { HostInstallation } from '../upkeep/on-host/installation.js';
+import { certificatePaths } from '../upkeep/on-host/installation.js';
 import type { CertificateReport, MemberReport } from './report.js';
 
 /** The names in the JSON output. */

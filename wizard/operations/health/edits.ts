@@ -10,7 +10,7 @@ import {
   withHint,
 } from '../../doctor/finding.js';
 import { clientUrl, type Member, peerEndpoint } from '../../plan/plan.js';
-import type { Change } from '../apply/change.js';
+import type { Change } from '../edits/change.js';
 import { type Health, ifReadable } from './health.js';
 import { areOperational } from './report.js';
 

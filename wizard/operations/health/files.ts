@@ -1,11 +1,11 @@
 // Compares the files in DIR with the plan.
 
 import { join } from 'node:path';
-import { type ApplyStep, computePendingSteps } from '../../apply/apply.js';
+import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
 import { applyLive, type DoctorFinding, doctorAdvisoryFinding, doctorWarningFinding } from '../../doctor/finding.js';
 import { readMemberPid, usesOldDirPath } from '../../workspace/pid-files.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 export interface FileDrift {
   /** What `quorate apply` would do, except because of a move. */

@@ -1,5 +1,5 @@
 import type { LiveAccess } from '../../access/drift.js';
-import type { InventoryEntry } from '../../certificates/inventory/entry.js';
+import type { InventoryEntry } from '../../certificates/due.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Hint } from '../../errors/hints.js';
@@ -9,7 +9,7 @@ import type { PendingChange } from '../../runtime/runtime.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { OpenConnections } from '../credentials/connections.js';
-import type { ServiceStatus } from '../service-findings.js';
+import type { ServiceStatus } from './services.js';
 import type { FileDrift } from './files.js';
 import type { StatusReport } from './report.js';
 import type { WaitingRequest } from './requests.js';

@@ -3,8 +3,8 @@
 import { posix } from 'node:path';
 import { confirmed, type Outcome, unverified } from '../../probes/verification.js';
 import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import { snapshotName } from '../../store/snapshot-save.js';
-import { lastBackupTime, type UpkeepReport } from '../../store/upkeep-reports.js';
+import { snapshotName } from '../../client/snapshot-save.js';
+import { lastBackupTime, type UpkeepReport } from '../../client/upkeep-reports.js';
 import type { MemberReport, StatusReport } from './report.js';
 
 type BackupSettings = Pick<HostUpkeepSettings['backups'], 'folder' | 'command'>;

@@ -11,8 +11,8 @@ import {
 import type { Hint, NextStep } from '../../errors/hints.js';
 import { isFilesOnly } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { alarmTexts } from '../../store/maintenance.js';
-import { unplannedMembersHint } from '../members/unplanned.js';
+import { alarmTexts } from '../../client/maintenance.js';
+import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { type Health, ifReadable } from './health.js';
 import type { MemberReport } from './report.js';
 import { isServing } from './report.js';

@@ -1,7 +1,7 @@
 // The one list of problems that `status`, `doctor` and the menu show. Pure.
 
 import { join } from 'node:path';
-import { needsRenewal } from '../../certificates/inventory/entry.js';
+import { needsRenewal } from '../../certificates/due.js';
 import { withExpiryFindings } from '../../doctor/expiry.js';
 import {
   type DoctorCode,
@@ -12,7 +12,7 @@ import {
   findingKey,
 } from '../../doctor/finding.js';
 import { rotationFindings } from '../../doctor/rotation.js';
-import { serviceFindings } from '../service-findings.js';
+import { serviceFindings } from './services.js';
 import { accessProblems } from './access.js';
 import { editProblems, withEditHints } from './edits.js';
 import { fileProblems } from './files.js';

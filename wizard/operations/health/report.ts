@@ -1,8 +1,8 @@
 // The state of members and certificates, as `status --json` prints it.
 
 import type { RaisedAlarm } from '#cluster';
-import type { InventoryEntry } from '../../certificates/inventory/entry.js';
-import { dueTime, parseValidity } from '../../certificates/inventory/entry.js';
+import type { InventoryEntry } from '../../certificates/due.js';
+import { dueTime, parseValidity } from '../../certificates/due.js';
 import type { EngineName } from '../../plan/plan.js';
 import type { Outcome } from '../../probes/verification.js';
 import type { StopReason } from '../../runtime/runtime.js';

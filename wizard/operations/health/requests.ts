@@ -5,7 +5,7 @@ import { readWaitingRequests } from '../../access/records/decisions.js';
 import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
 import { type DoctorFinding, doctorInfoFinding } from '../../doctor/finding.js';
 import type { Plan } from '../../plan/plan.js';
-import { formatTimestamp, pluralize } from '../../text/shown.js';
+import { formatTimestamp, pluralize } from '../../util/format.js';
 
 export interface WaitingRequest {
   readonly name: string;

@@ -5,7 +5,7 @@ import { type DoctorFinding, doctorInfoFinding, doctorWarningFinding } from '../
 import { command } from '../../errors/hints.js';
 import { backupSettings } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
-import { escapeInvisible, pluralize } from '../../text/shown.js';
+import { escapeInvisible, pluralize } from '../../util/format.js';
 import { upkeepFiles } from '../../workspace/layout.js';
 import { type Health, ifReadable } from './health.js';
 import type { CertificateReport, HostBackupReport, StatusReport } from './report.js';

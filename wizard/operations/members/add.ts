@@ -7,13 +7,13 @@ import { withMember } from '../../plan/edit-text.js';
 import { type Member, type NewMember, peerHostOf, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import { withRootClient } from '../../store/client.js';
-import { addLearner, tryPromote } from '../../store/membership.js';
+import { withRootClient } from '../../client/client.js';
+import { addLearner, tryPromote } from '../../client/membership.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import { reopenWorkspace, type Workspace } from '../../workspace/workspace.js';
-import { applyPlanFiles } from '../apply/files.js';
-import { compareMemberLists, describeAbsentMembers } from './unplanned.js';
+import { reopenWorkspace, type Workspace } from '../../workspace.js';
+import { applyPlanFiles } from '../plan-files.js';
+import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
 
 export interface MembershipOptions {
   /** The release for a host that has none installed. */

@@ -10,7 +10,7 @@ import { expectRejection } from '../../probes/revocations.js';
 import { manualPath } from '../../version.js';
 import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
 import { portalFiles, portalFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 function validCertificates(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {
   const profiles = ['server', 'peer'];

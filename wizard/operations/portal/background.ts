@@ -10,7 +10,7 @@ import { isPortalRunning } from '../../access/records/synchronize.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { spawnDetached, stopProcess } from '../../runtime/processes.js';
-import { parseJson } from '../../text/input.js';
+import { parseJson } from '../../util/input.js';
 import { mainScriptPath } from '../../version.js';
 import { portalFolder, runFolder } from '../../workspace/layout.js';
 import { chownTree, foreignOwner } from '../../workspace/ownership.js';

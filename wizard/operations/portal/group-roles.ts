@@ -5,7 +5,7 @@ import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { rollOut } from '../../rollout/rollout.js';
 import type { Session } from '../../workspace/session.js';
-import { openWorkspace } from '../../workspace/workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { waitForPortal } from './background.js';
 import { warnOfPortalError } from './start.js';
 

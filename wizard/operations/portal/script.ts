@@ -1,7 +1,7 @@
 // Command lines and scripts for machines with curl and openssl, but without quorate.
 
 import { quoteShell, quoteShellIfNeeded, templateFile } from '#templates';
-import { kitFolderSuffix } from '../users/kit-name.js';
+import { kitFolderSuffix } from './kit-name.js';
 import { type PortalAddress, portalLink } from './contact.js';
 
 const curlPin = ({ pin }: Pick<PortalAddress, 'pin'>): string =>

@@ -9,9 +9,9 @@ import { rolloutLines } from '../../rollout/describe.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
-import { openWorkspace } from '../../workspace/workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { startPortalUnit } from '../deploy/hosts.js';
-import { findRenewalGap, firstExpiryDay } from '../upkeep/renewal.js';
+import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.js';
 
 /** Starts the installed portal's unit, which may have been stopped or have failed. @throws WizardError `host-failed`, `not-running` */

@@ -7,14 +7,14 @@ import { readSnapshotRange } from '#cluster/snapshots';
 import { ensureFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
-import { successfulResults } from '../../execution/concurrent.js';
+import { successfulResults } from '../../util/concurrent.js';
 import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
-import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../store/backup-stamp.js';
-import { snapshotTime } from '../../store/snapshot-save.js';
-import { clusterUpkeepPrefix, upkeepPrefix } from '../../store/upkeep-reports.js';
+import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
+import { snapshotTime } from '../../client/snapshot-save.js';
+import { clusterUpkeepPrefix, upkeepPrefix } from '../../client/upkeep-reports.js';
 import { isForeignAuthority, readClusterAuthorities } from '../../workspace/cluster-authorities.js';
 import { runFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 interface BackupContents {
   /** The file itself, or its decrypted copy, which the next call overwrites. */

@@ -10,12 +10,12 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import type { HostDisks } from '../../runtime/host-disks.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import { backupFolder, listBackupsIn } from '../../store/backup-files.js';
-import { backupStampKey, parseBackupStamp } from '../../store/backup-stamp.js';
-import { snapshotTime } from '../../store/snapshot-save.js';
+import { backupFolder, listBackupsIn } from '../../client/backup-files.js';
+import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
+import { snapshotTime } from '../../client/snapshot-save.js';
 import { isForeignAuthority, readClusterAuthorities } from '../../workspace/cluster-authorities.js';
 import { runFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 export interface ListedBackup {
   readonly path: string;

@@ -10,12 +10,12 @@ import { command, type NextStep } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
 import type { AgeIdentity } from '../../packaging/age.js';
 import { reportVerifications, unverified } from '../../probes/verification.js';
-import { backupFolder } from '../../store/backup-files.js';
-import { snapshotTime } from '../../store/snapshot-save.js';
-import { isInFuture } from '../../system/future.js';
-import { pluralize } from '../../text/shown.js';
+import { backupFolder } from '../../client/backup-files.js';
+import { snapshotTime } from '../../client/snapshot-save.js';
+import { isInFuture } from '../../util/clock-skew.js';
+import { pluralize } from '../../util/format.js';
 import { readRestoreHistory } from '../../workspace/restore-history.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { type BackupFacts, type PassOverReason, selectBackup } from './backup-choice.js';
 import { decryptedPath, describeForeignBackup, plainName, readBackup } from './backup-contents.js';
 import {

@@ -7,15 +7,15 @@ import {
   listCertificates,
   readCertificates,
   readManagedCertificates,
-} from '../../certificates/renew/held.js';
-import { renewManagedCertificates } from '../../certificates/renew/renew.js';
+} from '../../certificates/managed.js';
+import { renewManagedCertificates } from '../../certificates/renew.js';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { validPlan } from '../guard.js';
 
 /** In DIR, or as these members present them. */

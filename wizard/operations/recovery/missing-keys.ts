@@ -10,11 +10,11 @@ import {
   type SnapshotKey,
 } from '#cluster/snapshots';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
-import { backupStampKey, parseBackupStamp } from '../../store/backup-stamp.js';
-import { upkeepPrefix } from '../../store/upkeep-reports.js';
-import { pluralize, quoteIfNeeded } from '../../text/shown.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
+import { upkeepPrefix } from '../../client/upkeep-reports.js';
+import { pluralize, quoteIfNeeded } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
 import { isForeignStamp, isOfOtherCluster } from './backup-contents.js';
 
 export interface KeyRestoreRequest {

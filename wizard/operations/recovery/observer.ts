@@ -2,7 +2,7 @@
 
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.js';
 import { type LiveCluster, type MemberState, namesOf, type ObservedCluster } from '../../rollout/recovery/model.js';
 import type { DataFacts } from '../../runtime/data-facts.js';
@@ -10,7 +10,7 @@ import type { MemberDataAccess, MemberFacts } from '../../runtime/driver.js';
 import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
 import { readRestoreRecord } from '../../workspace/restore-record.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { findExpiredCertificates } from './expired.js';
 import { addressOf, findLiveClusters, toListedMember } from './live-clusters.js';
 import { readStoredData } from './stored-data.js';

@@ -12,12 +12,12 @@ import {
 } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import type { Fate } from '../../rollout/recovery/model.js';
-import { acceptsConnections } from '../../store/health.js';
+import { acceptsConnections } from '../../client/health.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../workspace/layout.js';
 import { type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { membersAwaitingRebuild, rebuildStateSection } from '../../workspace/rebuild-record.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
-import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { openWorkspace, type Workspace } from '../../workspace.js';
 import { revokeMemberCertificates } from '../members/revoke.js';
 import { inspectMembers } from './observer.js';
 

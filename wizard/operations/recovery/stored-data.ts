@@ -9,7 +9,7 @@ import { ensureFolder, listFolder, privateMode } from '#pki';
 import type { StoredData } from '../../rollout/recovery/model.js';
 import { runFolder } from '../../workspace/layout.js';
 import { mayBeAlive, processIdentity } from '../../workspace/process-identity.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { kubernetesPrefix } from '../restore.js';
 
 type Copy = (folder: string) => Promise<void>;

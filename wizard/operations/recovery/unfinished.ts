@@ -6,7 +6,7 @@ import { membersAwaitingRebuild } from '../../workspace/rebuild-record.js';
 import { readRestoreRecord } from '../../workspace/restore-record.js';
 import type { Session } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
-import { describeAbsentMembers } from '../members/unplanned.js';
+import { describeAbsentMembers } from '../member-state/unplanned.js';
 import { findResponders } from './live-clusters.js';
 
 /** What `quorate recover` has left to do. @param absent the members of the plan that the running cluster lacks */

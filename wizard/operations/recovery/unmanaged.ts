@@ -3,7 +3,7 @@
 import type { Hint, NextStep } from '../../errors/hints.js';
 import { hasHostUpkeep, isFilesOnly } from '../../plan/plan.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 /** Where to get a backup, and how to restore it. Quorate can't download one without SSH. */
 export function restoreByHandSteps({ plan }: Pick<Workspace, 'plan'>): readonly NextStep[] {

@@ -9,7 +9,7 @@ import { ledgerEntryName } from '../../certificates/find.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors/errors.js';
 import type { NextStep } from '../../errors/hints.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { resumeRestart } from '../../rollout/deliver.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
@@ -26,7 +26,7 @@ import {
   serverCaFolder,
   writeCaMarker,
 } from '../../workspace/rotation-stage.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { probeProfile } from './probe.js';
 import { dropCa, invalidity } from './rotate.js';
 

@@ -6,9 +6,9 @@ import { hasPortal, isPortalWithoutKeyMoves } from '../../access/records/synchro
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { isStopped } from '../../runtime/runtimes.js';
-import { tlsHandshake } from '../../store/handshake.js';
+import { tlsHandshake } from '../../client/handshake.js';
 import { portalFiles, portalFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 /** A portal of an earlier release would stop renewing all kits. */
 async function requireCurrentPortal({ plan, dir }: Workspace): Promise<void> {

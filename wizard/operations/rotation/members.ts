@@ -7,7 +7,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges, restartMembers } from '../../rollout/deliver.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 /** Members reload changed files within a second, or later if the machine is busy. */
 const reloadWithinMs = 20_000;

@@ -27,7 +27,7 @@ import type { Plan } from '../../plan/plan.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { nextPkiFolder, requestedPkiFolder } from '../../workspace/layout.js';
 import { moveWithinDir } from '../../workspace/rotation-stage.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 export interface NewAuthorityOptions {
   readonly plan: Plan;

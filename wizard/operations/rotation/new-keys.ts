@@ -7,9 +7,9 @@ import { findPasswordDifferences, updatePasswords } from '../../access/passwords
 import { openPortalStore } from '../../access/records/synchronize.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext, type ArtifactRunOptions } from '../../artifacts/run-context.js';
-import { listCertificates, readCertificates } from '../../certificates/renew/held.js';
+import { listCertificates, readCertificates } from '../../certificates/managed.js';
 import { hasHostUpkeep, type Plan, usersOf } from '../../plan/plan.js';
-import { withRootClient } from '../../store/client.js';
+import { withRootClient } from '../../client/client.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../workspace/layout.js';
 import { generatePassword } from '../../workspace/passwords.js';
 

@@ -9,7 +9,7 @@ import { readKnownChains } from '../../certificates/ca-checks.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 
 /**
  * Revokes the earlier CAs under the signing CA's root: by serial number for etcd, and by key for the included store. Safe to repeat.

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, authorityState, pathExists, readCertificate } from '#pki';
-import { type ApplyStep, applyArtifacts } from '../../apply/apply.js';
+import { type ApplyStep, applyArtifacts } from '../../artifacts/apply.js';
 import { requirePeerDomainKept } from '../../artifacts/members.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
-import { recordFoundCertificates } from '../../certificates/earlier.js';
-import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/renew/held.js';
+import { recordFoundCertificates } from '../../certificates/ca-history.js';
+import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/managed.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
@@ -36,7 +36,7 @@ import {
   trustedCaFolders,
   writeCaMarker,
 } from '../../workspace/rotation-stage.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { requireKeyTypeSupport } from './key-type.js';
 import { closeOldConnections, requirePeerDomainRolledOut, waitForReload } from './members.js';
 import { hasCa, type InstallNextCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';

@@ -12,7 +12,7 @@ import { WizardError } from '../../errors/errors.js';
 import { manualPath } from '../../version.js';
 import { nextPkiFolder } from '../../workspace/layout.js';
 import { readTrustBundle } from '../../workspace/rotation-stage.js';
-import type { Workspace } from '../../workspace/workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { issueProbeCertificate } from './probe.js';
 
 const handshakeTimeoutMs = 30_000;

@@ -14,8 +14,8 @@ import { backupSettings, type Plan } from '../../plan/plan.js';
 import { newFingerprintHint, pullHint } from '../../runtime/hints.js';
 import type { SharedHosts } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { backupFolder } from '../../store/backup-files.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { backupFolder } from '../../client/backup-files.js';
+import { escapeInvisible } from '../../util/format.js';
 import {
   type DirCopyHeader,
   ensureSigningKey,

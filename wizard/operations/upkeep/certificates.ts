@@ -10,8 +10,8 @@ import {
   isLeftBehind,
   type ManagedCertificate,
   readManagedCertificates,
-} from '../../certificates/renew/held.js';
-import { renewManagedCertificates } from '../../certificates/renew/renew.js';
+} from '../../certificates/managed.js';
+import { renewManagedCertificates } from '../../certificates/renew.js';
 import { WizardError } from '../../errors/errors.js';
 import { hasCluster } from '../../plan/plan.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';

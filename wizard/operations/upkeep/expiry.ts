@@ -5,7 +5,7 @@ import {
   formatWarnings,
   type InventoryEntry,
   needsRenewal,
-} from '../../certificates/inventory/entry.js';
+} from '../../certificates/due.js';
 import { WizardError } from '../../errors/errors.js';
 import type { UpkeepJob } from './task.js';
 

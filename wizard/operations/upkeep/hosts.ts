@@ -1,5 +1,5 @@
 import { updateBundles } from '../../artifacts/bundles.js';
-import { type InventoryEntry, needsRenewal } from '../../certificates/inventory/entry.js';
+import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
 import { collectInventory } from '../../certificates/inventory/inventory.js';
 import { servedName } from '../../certificates/inventory/served.js';
 import { WizardError } from '../../errors/errors.js';
@@ -7,9 +7,9 @@ import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { withLock } from '../../workspace/lock.js';
-import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
-import { deliverToControlPlane } from '../control-plane.js';
-import { renewKubeadmCertificates } from '../kubeadm-certificates.js';
+import { openWorkspace, type Workspace } from '../../workspace.js';
+import { deliverToControlPlane } from '../kubernetes/control-plane.js';
+import { renewKubeadmCertificates } from '../kubernetes/kubeadm-certificates.js';
 import { reportExpiry } from './expiry.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 

@@ -5,7 +5,7 @@ import { handlerOf } from '../../artifacts/kinds.js';
 import { portalArtifacts } from '../../artifacts/portal.js';
 import { readPkiState } from '../../artifacts/reference.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
-import { revokeCertificatesOfRemovedUsers } from '../users/revoke.js';
+import { revokeCertificatesOfRemovedUsers } from '../credentials/revoke.js';
 import type { UpkeepJob } from './task.js';
 
 /**

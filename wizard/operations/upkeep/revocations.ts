@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { authorityFiles, type CrlState, pathExists, readCertificate } from '#pki';
-import { dueTime } from '../../certificates/inventory/entry.js';
+import { dueTime } from '../../certificates/due.js';
 import { inspectCrlCopies, updateCrl } from '../../certificates/revoking.js';
-import { isInFuture } from '../../system/future.js';
+import { isInFuture } from '../../util/clock-skew.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import type { UpkeepTask } from './task.js';

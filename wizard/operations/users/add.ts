@@ -15,19 +15,19 @@ import { confirmRevocations, expectRejection } from '../../probes/revocations.js
 import { kitProbe, userRolesProbe } from '../../probes/users.js';
 import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { withRootClient } from '../../store/client.js';
+import { withRootClient } from '../../client/client.js';
 import type { AuthorityContext } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
-import { applyPlanFiles } from '../apply/files.js';
-import { deliverRevocations } from '../deliveries/certificates.js';
-import { certificatesOutsideKit, hasRevokedKit, revokedCertificatesOf } from './certificates.js';
-import { addUserAccess, updateGrants } from './grants.js';
+import { applyPlanFiles } from '../plan-files.js';
+import { deliverRevocations } from '../deliver-certificates.js';
+import { certificatesOutsideKit, hasRevokedKit, revokedCertificatesOf } from '../credentials/certificates.js';
+import { addUserAccess, updateGrants } from '../credentials/grants.js';
 import { withProposedRole } from './own-role.js';
 import { loginFieldsFor } from './password-login.js';
-import { printRevokedUsers } from './reconcile-report.js';
-import { revokeFormerHolders } from './revoke.js';
+import { printRevokedUsers } from '../credentials/reconcile-report.js';
+import { revokeFormerHolders } from '../credentials/revoke.js';
 
 export interface PlanEditOptions extends AuthorityContext {
   readonly now: Date;

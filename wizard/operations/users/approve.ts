@@ -22,11 +22,11 @@ import {
 import { command } from '../../errors/hints.js';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
-import { quoteIfNeeded, quoteValue } from '../../text/shown.js';
+import { quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import { applyPlanFiles } from '../apply/files.js';
+import { applyPlanFiles } from '../plan-files.js';
 import {
   type AddedUser,
   addUserToPlanText,

@@ -6,7 +6,7 @@ import { removeKitLookup } from '../../artifacts/kit-location.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
-import { quoteValue } from '../../text/shown.js';
+import { quoteValue } from '../../util/format.js';
 
 /** A client kit on the user's machine. Paths are absolute. */
 export interface KitFolder {

@@ -1,7 +1,7 @@
 import { coversIntervals, type EtcdClient, formatHexId, keyToLatin1, type LeaseInfo } from '#cluster';
-import type { EffectivePermissions } from '../../access/rights.js';
-import { formatKey } from '../../access/words.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import type { EffectivePermissions } from '../../client/permissions.js';
+import { formatKey } from '../../access/format-keys.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 
 /** Limits the number of requests. */
 const leasesMax = 1_000;

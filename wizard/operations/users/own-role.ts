@@ -1,11 +1,11 @@
 // Permissions belong to roles, so a user who is given a prefix gets a role for it.
 
-import { arePermissionsEqual, fromPlanPermission, toEffectivePermissions } from '../../access/rights.js';
+import { arePermissionsEqual, fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import { withRole } from '../../plan/edit-text.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import type { Plan, Role } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
-import { observeStore } from './report.js';
+import { observeStore } from '../credentials/observe.js';
 
 /**
  * A role such as `ann-writer` or `ann-reader`. It is numbered if the plan or the store has that name with other permissions,

@@ -5,7 +5,7 @@ import { command } from '../../errors/hints.js';
 import type { Plan, User } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
 import { ignoresCertificateNames } from '../adopt/behaviour.js';
-import { observeStore } from './report.js';
+import { observeStore } from '../credentials/observe.js';
 
 const flagHint = 'restart the members with --client-cert-auth and --trusted-ca-file';
 

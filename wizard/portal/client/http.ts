@@ -5,7 +5,7 @@ import { type RequestOptions, request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
-import { readAtMost } from '../../text/input.js';
+import { readAtMost } from '../../util/input.js';
 import { proxyOptionsFor } from '../proxy.js';
 
 const timeoutMs = 30_000;

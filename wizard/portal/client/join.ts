@@ -21,14 +21,14 @@ import {
 import { deviceIdOf } from '../../access/records/devices.js';
 import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
-import { clusterOfSettings, kitFolderName } from '../../operations/users/kit-name.js';
+import { clusterOfSettings, kitFolderName } from '../../operations/portal/kit-name.js';
 import { clusterNameRule, userNameRule } from '../../plan/rules.js';
 import { isDeviceKeyType } from '../device-keys.js';
 import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
 import type { InvitationProof } from '../enrolment/invitation.js';
 import { keyTypePath } from '../signed-renewal.js';
 import { parseResponse, requestPortalJson, sendPortalRequest } from './http.js';
-import { refusePlantedFiles } from './planted.js';
+import { refusePlantedFiles } from './planted-files.js';
 import { readKitPortal } from './renew.js';
 
 const pollMs = 2_000;

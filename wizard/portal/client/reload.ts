@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { pathExists, privateMode, removeIfPresent } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { findUserWritablePath } from '../../operations/upkeep/root-job.js';
+import { findUserWritablePath } from '../../operations/timer/root-job.js';
 import { updateKitFile } from './kit-file.js';
-import { refusePlantedFiles } from './planted.js';
+import { refusePlantedFiles } from './planted-files.js';
 
 const reloadTimeoutMs = 5 * 60_000;
 const isWindows = process.platform === 'win32';

@@ -4,7 +4,7 @@ import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists, replaceFile } from '#pki';
 import type { KitFolder } from '../../operations/users/kit-folder.js';
-import { refusePlantedFiles } from './planted.js';
+import { refusePlantedFiles } from './planted-files.js';
 
 /** The certificate is last: once its next version exists, the others are complete. */
 const pathsOf = ({ folder, key, certificate }: KitFolder) => ({

@@ -1,4 +1,4 @@
-import { valueAt } from '../../text/input.js';
+import { valueAt } from '../../util/input.js';
 
 export type Claims = Readonly<Record<string, unknown>>;
 

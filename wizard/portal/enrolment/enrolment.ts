@@ -8,11 +8,11 @@ import type { PortalContext } from '../context.js';
 import { portalKeyTypeFor } from '../device-keys.js';
 import { describeLostAccess, issueUserCertificate, readUserPermissions, type UserPermissions } from '../issuing.js';
 import { describeAccess, renderKitFiles } from '../kit.js';
-import { EnrolmentError, invitationEndedError } from '../refused.js';
+import { EnrolmentError, invitationEndedError } from '../errors.js';
 import { describeLastRequest } from '../request-state.js';
 import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
 import type { Admission } from './method.js';
-import { SerialQueue } from './turns.js';
+import { SerialQueue } from './serial-queue.js';
 
 /** The access that an invitation offers, as shown to its holder. */
 export interface EnrolmentOffer {

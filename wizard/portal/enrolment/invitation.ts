@@ -9,9 +9,9 @@ import {
 import { predatesRemoval } from '../../access/records/revocations.js';
 import { codeMatches, dummyCodeHash, ticketMatches } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { EnrolmentError, invitationEndedError } from '../refused.js';
+import { EnrolmentError, invitationEndedError } from '../errors.js';
 import type { Admission, EnrolmentMethod } from './method.js';
-import type { SerialQueue } from './turns.js';
+import type { SerialQueue } from './serial-queue.js';
 
 /** The delay before responding to a wrong code. */
 const wrongCodeDelayMs = 1_000;

@@ -1,5 +1,5 @@
 import { request } from 'node:https';
-import { readAtMost } from '../../text/input.js';
+import { readAtMost } from '../../util/input.js';
 import { proxyOptionsFor } from '../proxy.js';
 
 const maxResponseBytes = 1024 * 1024;

@@ -7,15 +7,15 @@ import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { parseExpiry } from '../../plan/until.js';
-import { quoteValue } from '../../text/shown.js';
+import { quoteValue } from '../../util/format.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { requestEvent } from '../decisions.js';
-import { EnrolmentError } from '../refused.js';
+import { EnrolmentError } from '../errors.js';
 import type { RoleRequest } from '../signed-renewal.js';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';
-import type { SerialQueue } from './turns.js';
+import type { SerialQueue } from './serial-queue.js';
 
 export const maxReasonLength = 500;
 const maxOpenRequests = 100;

@@ -6,7 +6,7 @@ import type { AccessFacts } from '../../access/desired/facts.js';
 import { type RoleReport, reportAccess, roleRemarks, type UserReport } from '../../access/desired/report.js';
 import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
 import { groupByUser } from '../../access/history/grants.js';
-import { describeEvent } from '../../access/history/words.js';
+import { describeEvent } from '../../access/history/format.js';
 import type { Device } from '../../access/records/devices.js';
 import { type AccessRequestTerms, describeProof, type InvitationWithId } from '../../access/records/invitations.js';
 import {
@@ -21,7 +21,7 @@ import { basePathOf } from '../../operations/portal/contact.js';
 import { html, type Markup } from '../../pages/page.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { formatEndDate } from '../../plan/until.js';
-import { formatTimestamp, pluralize } from '../../text/shown.js';
+import { formatTimestamp, pluralize } from '../../util/format.js';
 import { outlastWarning } from '../decisions.js';
 import { maxReasonLength } from '../enrolment/request.js';
 import type { PortalFiles } from '../files.js';

@@ -4,7 +4,7 @@ import { recordKeyId } from '../../access/records/sealed.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import type { PortalContext } from '../context.js';
 import { readUserPermissions } from '../issuing.js';
-import { certificateRejectedError, EnrolmentError } from '../refused.js';
+import { certificateRejectedError, EnrolmentError } from '../errors.js';
 import { type Caller, isIssuedByPortal } from '../renewal.js';
 import { Sessions } from '../sessions.js';
 

@@ -10,7 +10,7 @@ import { exchangeToken, maxExchangeBytes } from '../../access/records/exchange.j
 import { WizardError } from '../../errors/errors.js';
 import { withoutCaller } from '../../errors/hints.js';
 import { basePathOf } from '../../operations/portal/contact.js';
-import { readAtMost } from '../../text/input.js';
+import { readAtMost } from '../../util/input.js';
 import { contentSecurityPolicy, errorPage } from './pages.js';
 import type { Portal } from './portal.js';
 import { RateLimit, TooManyRequestsError } from './rate-limit.js';

@@ -2,10 +2,10 @@
 
 import { etcdctlSources, reloadExample } from '#templates';
 import { storeCallOptions } from '../../access/records/sealed.js';
-import { readRolePermissions } from '../../access/rights.js';
+import { readRolePermissions } from '../../client/permissions.js';
 import { basePathOf, portalLink } from '../../operations/portal/contact.js';
 import { joinCommandLine } from '../../operations/portal/script.js';
-import { kitFolderSuffix } from '../../operations/users/kit-name.js';
+import { kitFolderSuffix } from '../../operations/portal/kit-name.js';
 import { html, type Markup, renderPage } from '../../pages/page.js';
 import type { PortalContext } from '../context.js';
 import { deviceCurves, deviceKeyTypeOf } from '../device-keys.js';

@@ -16,7 +16,7 @@ import { deviceCurves, deviceKeyTypeOf } from '../device-keys.js';
 import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
 import type { Requester } from '../enrolment/request.js';
 import type { PortalFiles } from '../files.js';
-import { EnrolmentError } from '../refused.js';
+import { EnrolmentError } from '../errors.js';
 import { portalKeyFor } from '../renewal.js';
 import { keyTypePath, noncePath, roleRequestPath, roleRequestText, signedRenewalPath } from '../signed-renewal.js';
 import { adminRoutes } from './admin-routes.js';

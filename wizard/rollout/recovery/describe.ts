@@ -1,7 +1,7 @@
 // A recovery as text.
 
 import { command } from '../../errors/hints.js';
-import { pluralize } from '../../text/shown.js';
+import { pluralize } from '../../util/format.js';
 import { stepTexts } from '../describe.js';
 import { possibleLoss } from './loss.js';
 import { type DataSource, namesOf, type ObservedCluster, type Recovery, type RecoveryStep } from './model.js';

@@ -7,7 +7,7 @@ import { engineFor } from '../../engine/engines.js';
 import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { requireSameCa } from '../../workspace/adopted-ca.js';

@@ -7,7 +7,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { isIpAddress } from '../../plan/address.js';
 import { type Member, type Plan, peerHostOf, peerUrl } from '../../plan/plan.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { escapeInvisible } from '../../util/format.js';
 import { manualPath } from '../../version.js';
 
 const containerSchema = z.object({

@@ -3,9 +3,9 @@
 import { writeFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { privateMode } from '#pki';
-import { mapConcurrent } from '../../execution/concurrent.js';
-import { snapshotTime } from '../../store/snapshot-save.js';
-import { parseJson } from '../../text/input.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { snapshotTime } from '../../client/snapshot-save.js';
+import { parseJson } from '../../util/input.js';
 import { stateFile } from '../../workspace/layout.js';
 import type { ByMember, HostBackup, HostDisks } from '../host-disks.js';
 import { backupIndexPath, backupIndexSchema, backupRevisionsSchema, hostUpkeepSettings } from '../host-upkeep.js';

@@ -1,9 +1,10 @@
+import { allowTunnels } from './allow-tunnels.js';
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { adoptedMembers, recordAdoptedMembers } from '../../workspace/adoption.js';
 import type {
   HostStep,
@@ -70,7 +71,7 @@ export class HostDriver implements RolloutDriver {
     const { isDeployment, replaceCa, restore } = this.#request;
     const needsAll = replaceCa === true || restore === true || !(await isDeployed(dir)) || targets.length === 0;
     if (isDeployment === true && needsAll && failures.size > 0) throw unusableHostsError([...failures.values()]);
-    currentSshPool()?.allowTunnels(
+    allowTunnels(
       { ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] },
       dir,
     );

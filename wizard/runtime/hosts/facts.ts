@@ -1,5 +1,6 @@
 // Reads what templates/host/facts.sh reports.
 
+import { readFactLines } from '../ssh/fact-lines.js';
 import type { ReleaseName } from '../../packaging/release.js';
 import { type ChangeScope, changeScopes, type HostObstacle, hostObstacleKinds } from '../driver.js';
 import { imageVersion } from '../host-layout.js';
@@ -80,16 +81,6 @@ export interface HostProbe {
   readonly glibcMinor: number | undefined;
   readonly libraries: readonly string[];
   readonly addresses: readonly string[];
-}
-
-/** Reads lines `KEY VALUE`. */
-export function readFactLines(text: string) {
-  const lines = text.split('\n');
-  const all = (key: string): string[] =>
-    lines.filter((line) => line.startsWith(`${key} `)).map((line) => line.slice(key.length + 1));
-  const one = (key: string): string | undefined => all(key)[0] || undefined;
-  const number = (key: string): number | undefined => (one(key) === undefined ? undefined : Number(one(key)));
-  return { all, one, number };
 }
 
 function splitAt(separator: string, line: string): readonly [string, string] {

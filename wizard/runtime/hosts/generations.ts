@@ -1,7 +1,7 @@
 // Queries all members' hosts for the copy of DIR that deployed them. Skips unreachable hosts.
 
 import { isRefusedEdit, WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { GuardOptions } from '../runtime.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { detectConflicts, type InspectedHost, throwConflicts, type WithConflict } from './conflicts.js';

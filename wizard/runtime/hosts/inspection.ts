@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import { clientUrl, type Member, peerUrl, uncertifiedAddresses } from '../../plan/plan.js';

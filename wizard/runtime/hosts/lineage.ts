@@ -5,7 +5,7 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';

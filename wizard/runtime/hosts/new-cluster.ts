@@ -1,6 +1,6 @@
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { escapeInvisible } from '../../util/format.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { Host, type HostContext } from './host.js';
 import { checkHost } from './host-checks.js';

@@ -5,7 +5,7 @@ import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { canonicalHost, isIpAddress } from '../../plan/address.js';
 import {
   certifiedAddresses,

@@ -1,5 +1,5 @@
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Member } from '../../plan/plan.js';
 import { recordAdoptedMembers } from '../../workspace/adoption.js';
 import { connectAllOrThrow } from '../ssh/connect.js';

@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import { basename, join } from 'node:path';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import { restoredFolder } from '../../workspace/layout.js';
 import type { ChangeScope, HostStep } from '../driver.js';

@@ -1,16 +1,10 @@
+import { LaunchCommand } from '../processes.js';
 import { join } from 'node:path';
 import type { Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { memberDataFolder, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
-
-/** The program of a member. Its settings are in the environment, which holds no secrets. */
-export interface LaunchCommand {
-  readonly file: string;
-  readonly args: readonly string[];
-  readonly environment: Readonly<Record<string, string>>;
-}
 
 /** The member's data folder; absolute if `dir` is. */
 export const localDataFolder = (

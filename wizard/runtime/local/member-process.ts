@@ -17,7 +17,7 @@ import {
 import { processIdentity } from '../../workspace/process-identity.js';
 import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
 import { spawnDetached, stopProcess } from '../processes.js';
-import type { LaunchCommand } from './launch.js';
+import type { LaunchCommand } from '../processes.js';
 import { logPath, readExitReason } from './member-log.js';
 import { recordStart } from './start-record.js';
 

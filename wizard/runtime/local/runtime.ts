@@ -5,7 +5,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { localPorts, type Member, type Plan } from '../../plan/plan.js';
 import { isAdopted } from '../../workspace/adoption.js';
 import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../workspace/layout.js';

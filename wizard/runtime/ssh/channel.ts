@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { pipeline } from 'node:stream/promises';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { escapeInvisible } from '../../util/format.js';
 
 /** How commands reach a host. */
 export interface Channel {

@@ -1,7 +1,7 @@
 // Connects to several hosts at once.
 
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../execution/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { HostConnection } from './connection.js';
 
 interface Connectable {

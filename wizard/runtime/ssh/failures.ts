@@ -2,7 +2,7 @@
 
 import { quoteShellIfNeeded } from '#templates';
 import type { Finding } from '../../errors/finding.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { escapeInvisible } from '../../util/format.js';
 
 /** A login banner can be long, and the reason follows it. */
 const maxLines = 8;

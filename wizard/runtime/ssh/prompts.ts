@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pLimit from 'p-limit';
 import { quoteShell } from '#templates';
-import { escapeInvisible } from '../../text/shown.js';
+import { escapeInvisible } from '../../util/format.js';
 import { collectText } from './channel.js';
 
 interface Prompt {

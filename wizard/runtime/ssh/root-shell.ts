@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { hostScript } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import type { Plan } from '../../plan/plan.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { escapeInvisible } from '../../util/format.js';
 import type { Session } from '../../workspace/session.js';
 import type { RunOptions } from './channel.js';
 import type { HostConnection } from './connection.js';

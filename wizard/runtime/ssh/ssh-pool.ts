@@ -7,9 +7,8 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isFilesOnly, type Plan } from '../../plan/plan.js';
-import { withTransport } from '../../store/transport.js';
-import { isDeployed } from '../hosts/deployed.js';
-import { PortForwards } from '../statefulset/port-forwards.js';
+import { withTransport } from '../../client/transport.js';
+import { PortForwards } from '../kubectl/port-forwards.js';
 import { type ConnectionOptions, HostConnection } from './connection.js';
 import { SshPrompts } from './prompts.js';
 import { SshChannel, type SshPlan, type SshTarget, sshArguments } from './ssh.js';
@@ -64,11 +63,9 @@ export class SshPool {
     this.tunnels.reset();
   }
 
-  /** Lets requests to these members go through kubectl, or SSH if that is known to be in use, when no other way is open. */
-  allowTunnels(plan: Plan, dir: string): void {
-    if (this.portForwards.add(plan)) return;
-    const usesSsh = async (): Promise<boolean> => this.#channels.size > 0 || (!isFilesOnly(plan) && isDeployed(dir));
-    for (const member of plan.members) this.tunnels.add(member, () => this.connectionTo(plan, member, dir), usesSsh);
+  /** Whether this command has used SSH. */
+  get hasChannels(): boolean {
+    return this.#channels.size > 0;
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,7 @@
 
 import { isUnspecified, urlHost } from '../../plan/address.js';
 import { hasPeerNetwork, listenAddress, type Member, peerHostOf, peerListenAddress } from '../../plan/plan.js';
-import { tryConnect } from '../../store/transport.js';
+import { tryConnect } from '../../client/transport.js';
 import type { HostConnection } from './connection.js';
 import { SshChannel } from './ssh.js';
 

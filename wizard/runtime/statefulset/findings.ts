@@ -3,10 +3,10 @@
 import { command } from '../../errors/hints.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
-import { valueAt } from '../../text/input.js';
-import { escapeInvisible } from '../../text/shown.js';
+import { valueAt } from '../../util/input.js';
+import { escapeInvisible } from '../../util/format.js';
 import { manualPath } from '../../version.js';
-import { kubectlCommand } from './kubectl.js';
+import { kubectlCommand } from '../kubectl/kubectl.js';
 
 const newClusterHint =
   'restore a snapshot; or, for a new and empty cluster, remove joins: true from the plan and apply it';

@@ -6,12 +6,12 @@ import { parseCertificates, pathExists } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import type { Plan } from '../../plan/plan.js';
-import { valueAt } from '../../text/input.js';
+import { valueAt } from '../../util/input.js';
 import { crlFileName, memberFiles, pkiFolder } from '../../workspace/layout.js';
 import { detectConflicts } from '../hosts/conflicts.js';
 import type { GuardOptions } from '../runtime.js';
 import { volumeWarnings } from './findings.js';
-import { getObjects, kubectlCommand } from './kubectl.js';
+import { getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 
 /**
  * @returns why the Secret could not be read, if so

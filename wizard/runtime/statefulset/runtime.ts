@@ -14,7 +14,7 @@ import { memberSettings } from '../member-settings.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
 import { podFaults } from './findings.js';
-import { contextOptions, getObjects, kubectlCommand } from './kubectl.js';
+import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 
 const secretFolder = '/etc/quorate';
 const volumeFolder = '/var/lib/quorate';

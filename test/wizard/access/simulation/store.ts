@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import type { AccessHistory } from '../../../../wizard/access/history/events.js';
 import type { PortalUser } from '../../../../wizard/access/records/people.js';
 import { noRevocations, type Revocations } from '../../../../wizard/access/records/revocations.js';
-import type { Permission } from '../../../../wizard/access/rights.js';
+import type { Permission } from '../../../../wizard/client/permissions.js';
 import type { AccessStep } from '../../../../wizard/access/steps.js';
 import type { UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import test from 'ava';
-import { commands } from '../../../../wizard/cli/commands/catalogue.js';
+import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { version } from '../../../../wizard/version.js';

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { commands } from '../../../../wizard/cli/commands/catalogue.js';
+import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { appliedCluster, plannedCluster } from '../../run/cluster.js';
 import { parseOnly } from '../guesses/parse.js';

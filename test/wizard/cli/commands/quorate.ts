@@ -4,7 +4,7 @@ import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { quoteShell } from '#templates';
-import { runCli } from '../../../../wizard/cli/program.js';
+import { runCli } from '../../../../wizard/bin/program.js';
 import { reportError } from '../../../../wizard/cli/report.js';
 import { Terminal } from '../../../../wizard/cli/terminal.js';
 

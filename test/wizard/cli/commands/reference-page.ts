@@ -1,4 +1,4 @@
-import type { CliCommand, ParsedCommand } from '../../../../wizard/cli/commands/command.js';
+import type { CliCommand, ParsedCommand } from '../../../../wizard/cli/command.js';
 import { introduction, noteOn, sections } from './reference-notes.js';
 
 // docs/reference/commands.md from the catalogue: what --help says, and what is worth a note.

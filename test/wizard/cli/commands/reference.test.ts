@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { commands } from '../../../../wizard/cli/commands/catalogue.js';
+import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { noted } from './reference-notes.js';
 import { commandReference } from './reference-page.js';
 

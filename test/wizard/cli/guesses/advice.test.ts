@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { adviceTable } from '../../../../wizard/cli/guesses/advice.js';
-import { splitLine } from '../../../../wizard/cli/guesses/line.js';
-import { readCluster } from '../../../../wizard/cli/guesses/situation.js';
-import { translate } from '../../../../wizard/cli/guesses/translate.js';
+import { adviceTable } from '../../../../wizard/cli/suggestions/advice.js';
+import { splitLine } from '../../../../wizard/cli/suggestions/line.js';
+import { readCluster } from '../../../../wizard/cli/suggestions/situation.js';
+import { translate } from '../../../../wizard/cli/suggestions/translate.js';
 import { runModes } from '../../../../wizard/plan/values.js';
 import { addDeployedMembers } from '../../../../wizard/runtime/hosts/deployed.js';
 import { withLock } from '../../../../wizard/workspace/lock.js';

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { commands } from '../../../../wizard/cli/commands/catalogue.js';
-import { isKnown, splitLine } from '../../../../wizard/cli/guesses/line.js';
-import { nouns } from '../../../../wizard/cli/guesses/synonyms.js';
-import { translate } from '../../../../wizard/cli/guesses/translate.js';
+import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
+import { isKnown, splitLine } from '../../../../wizard/cli/suggestions/line.js';
+import { nouns } from '../../../../wizard/cli/suggestions/synonyms.js';
+import { translate } from '../../../../wizard/cli/suggestions/translate.js';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { main, runHere } from '../commands/quorate.js';

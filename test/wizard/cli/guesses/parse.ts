@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import { globalOptions } from '../../../../wizard/cli/commands/command.js';
-import { findCommand } from '../../../../wizard/cli/guesses/line.js';
+import { globalOptions } from '../../../../wizard/cli/command.js';
+import { findCommand } from '../../../../wizard/cli/suggestions/line.js';
 
 /** Parses a command line with the catalogue's syntax, without running it. @throws if it is not valid */
 export function parseOnly(args: readonly string[]): void {

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { commands } from '../../../../wizard/cli/commands/catalogue.js';
-import { adviceTable } from '../../../../wizard/cli/guesses/advice.js';
-import { findCommand, flagsOf, isKnown, splitLine } from '../../../../wizard/cli/guesses/line.js';
-import { nouns, options, phrases, verbs } from '../../../../wizard/cli/guesses/synonyms.js';
-import { translate, translateWords } from '../../../../wizard/cli/guesses/translate.js';
+import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
+import { adviceTable } from '../../../../wizard/cli/suggestions/advice.js';
+import { findCommand, flagsOf, isKnown, splitLine } from '../../../../wizard/cli/suggestions/line.js';
+import { nouns, options, phrases, verbs } from '../../../../wizard/cli/suggestions/synonyms.js';
+import { translate, translateWords } from '../../../../wizard/cli/suggestions/translate.js';
 import { judge } from '../../../judges.js';
 import { shell } from '../../../shell.js';
 import { appliedCluster } from '../../run/cluster.js';

@@ -1,15 +1,15 @@
 import test from 'ava';
-import { chosenPasswords, planFromAnswers } from '../../../../wizard/cli/questions/answers.js';
-import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
-import { Interview } from '../../../../wizard/cli/questions/interview.js';
-import { parseMemberLine, printMemberLine } from '../../../../wizard/cli/questions/member-line.js';
+import { chosenPasswords, planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
+import { nextQuestion } from '../../../../wizard/interview/questions/catalogue.js';
+import { Interview } from '../../../../wizard/interview/questions/interview.js';
+import { parseMemberLine, printMemberLine } from '../../../../wizard/cli/prompts/member-line.js';
 import {
   type Answer,
   type Answers,
   backAnswer,
   type Prompter,
   type Question,
-} from '../../../../wizard/cli/questions/question.js';
+} from '../../../../wizard/cli/prompts/question.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { runModes } from '../../../../wizard/plan/values.js';

@@ -1,4 +1,4 @@
-import type { InterviewEnvironment, SetupChecks } from '../../../../wizard/cli/questions/observation.js';
+import type { InterviewEnvironment, SetupChecks } from '../../../../wizard/cli/prompts/machine-facts.js';
 import { parseServerList } from '../../../../wizard/plan/server-list.js';
 import type { ServerFacts } from '../../../../wizard/runtime/ssh/survey.js';
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { planFromAnswers } from '../../../../wizard/cli/questions/answers.js';
-import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
-import { otherSetups } from '../../../../wizard/cli/questions/other-setups.js';
-import type { Answer, Question, TextQuestion } from '../../../../wizard/cli/questions/question.js';
-import { taskGroups } from '../../../../wizard/cli/questions/tasks.js';
+import { planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
+import { nextQuestion } from '../../../../wizard/interview/questions/catalogue.js';
+import { otherSetups } from '../../../../wizard/interview/questions/other-setups.js';
+import type { Answer, Question, TextQuestion } from '../../../../wizard/cli/prompts/question.js';
+import { taskGroups } from '../../../../wizard/interview/questions/tasks.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { printPlan } from '../../../../wizard/plan/print.js';

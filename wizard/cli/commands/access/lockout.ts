@@ -14,19 +14,19 @@ import {
   findHttpClients,
   planClientUsers,
   roleNameOf,
-} from '../../../operations/adopt/existing-clients.js';
+} from '../../../operations/users/existing-clients.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
 import { apiServerUser } from '../../../plan/applications.js';
 import type { Plan } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { servesKubernetes } from '../../../store/client.js';
-import { quoteIfNeeded } from '../../../text/shown.js';
+import { servesKubernetes } from '../../../client/client.js';
+import { quoteIfNeeded } from '../../../util/format.js';
 import { issuedFolder, kitFiles } from '../../../workspace/layout.js';
-import { openWorkspace } from '../../../workspace/workspace.js';
-import { confirmChange } from '../../questions/ask.js';
-import { askForClientRole, askWhetherHttp } from '../../questions/role-choice.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import { openWorkspace } from '../../../workspace.js';
+import { confirmChange } from '../../prompts/ask.js';
+import { askForClientRole, askWhetherHttp } from '../../prompts/role-choice.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 
 /** k3s names the API server's certificate etcd-client, as tutorials name any client's. */
 const isApiServer = ({ name }: ExistingClient, hasKubernetes: boolean): boolean =>

@@ -1,7 +1,7 @@
 import { type AccessDrift, isDrifted } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
 import { command } from '../../../errors/hints.js';
-import { quoteIfNeeded } from '../../../text/shown.js';
+import { quoteIfNeeded } from '../../../util/format.js';
 import type { Terminal } from '../../terminal.js';
 
 const colors = { create: 'green', change: 'yellow', remove: 'red', keep: 'dim' } as const;

@@ -12,7 +12,7 @@ import {
 } from '#pki';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
-import { importCaHistory } from '../../../certificates/earlier.js';
+import { importCaHistory } from '../../../certificates/ca-history.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -25,8 +25,8 @@ import { openDirAuthority, withDirLedger } from '../../../workspace/authority.js
 import { pkiFolder, planFile } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 

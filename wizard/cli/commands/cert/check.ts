@@ -1,12 +1,12 @@
 // `quorate cert renew --check`
 
 import { daysLeft, replaceFile } from '#pki';
-import { type InventoryEntry, needsRenewal } from '../../../certificates/inventory/entry.js';
+import { type InventoryEntry, needsRenewal } from '../../../certificates/due.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import type { Plan } from '../../../plan/plan.js';
-import { pluralize } from '../../../text/shown.js';
-import type { Context } from '../command.js';
-import { type Options, resolveOptionalPath } from '../options.js';
+import { pluralize } from '../../../util/format.js';
+import type { Context } from '../../command.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 
 export const inventoryEntryJson = (entry: InventoryEntry, now: Date): object => ({
   name: entry.name,

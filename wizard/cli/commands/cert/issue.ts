@@ -23,9 +23,9 @@ import { issuedFolder, planFile } from '../../../workspace/layout.js';
 import { withDirOwnership } from '../../../workspace/ownership.js';
 import { trustBundlePath } from '../../../workspace/rotation-stage.js';
 import { Passphrases } from '../../passphrases.js';
-import { confirmChange } from '../../questions/ask.js';
-import type { Context, Operands } from '../command.js';
-import { type Options, resolveOptionalPath } from '../options.js';
+import { confirmChange } from '../../prompts/ask.js';
+import type { Context, Operands } from '../../command.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const normalized = (text: string): string | undefined => {

@@ -1,5 +1,5 @@
 import { needsCaImport, requireCa } from '../../../artifacts/missing-ca.js';
-import { formatWarnings, type InventoryEntry, needsRenewal } from '../../../certificates/inventory/entry.js';
+import { formatWarnings, type InventoryEntry, needsRenewal } from '../../../certificates/due.js';
 import { readFileEntries } from '../../../certificates/inventory/files.js';
 import { collectInventory } from '../../../certificates/inventory/inventory.js';
 import {
@@ -10,25 +10,25 @@ import {
   type ManagedCertificate,
   readCertificates,
   selectCertificatesByName,
-} from '../../../certificates/renew/held.js';
-import { renewManagedCertificates as renewAll } from '../../../certificates/renew/renew.js';
+} from '../../../certificates/managed.js';
+import { renewManagedCertificates as renewAll } from '../../../certificates/renew.js';
 import { findValidWithKey } from '../../../certificates/revoking.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import type { RenewedHostCertificate } from '../../../operations/kubeadm-certificates.js';
+import type { RenewedHostCertificate } from '../../../operations/kubernetes/kubeadm-certificates.js';
 import { kitUsersOf, type Member, type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
 import { probeMembers } from '../../../probes/members.js';
 import { kitProbe } from '../../../probes/users.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { pluralize } from '../../../text/shown.js';
+import { pluralize } from '../../../util/format.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { issuedFolder, kitFiles, kitsFolder, membersFolder } from '../../../workspace/layout.js';
-import { openWorkspace } from '../../../workspace/workspace.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import { openWorkspace } from '../../../workspace.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 import { checkCertificates, inventoryEntryJson } from './check.js';
 
@@ -191,7 +191,7 @@ async function renewOnHosts(
     terminal.warn(`${what} were not renewed: add --yes`);
     return undefined;
   }
-  const { renewKubeadmCertificates } = await import('../../../operations/kubeadm-certificates.js');
+  const { renewKubeadmCertificates } = await import('../../../operations/kubernetes/kubeadm-certificates.js');
   const renewed: RenewedHostCertificate[] = [];
   for (const member of members) {
     renewed.push(

@@ -13,7 +13,7 @@ import { certificateDeviceId } from '../../../access/records/devices.js';
 import type { IssuedCertificate } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
-import { resolveCertificateFiles } from '../../../certificates/earlier.js';
+import { resolveCertificateFiles } from '../../../certificates/ca-history.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import {
   findSameKeyCertificates,
@@ -27,15 +27,15 @@ import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
 import { endCredentials, findLeakedPasswords } from '../../../operations/credentials/end.js';
-import { describeCrlDistribution } from '../../../operations/deliveries/certificates.js';
+import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
-import type { Context } from '../command.js';
+import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
-import type { Options } from '../options.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const title = (entry: LedgerEntry): string =>

@@ -4,7 +4,7 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { cancelCaRotation } from '../../../operations/rotation/cancel.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
-import { requireNoMissingUsers } from '../../../operations/users/missing.js';
+import { requireNoMissingUsers } from '../../../operations/credentials/missing-users.js';
 import type { Plan } from '../../../plan/plan.js';
 import { droppedPkiFolder, pkiFolder } from '../../../workspace/layout.js';
 import {
@@ -14,11 +14,11 @@ import {
   rotationReplacesKeys,
   serverCaFolder,
 } from '../../../workspace/rotation-stage.js';
-import { openWorkspace } from '../../../workspace/workspace.js';
-import { confirm, confirmChange } from '../../questions/ask.js';
-import type { Context } from '../command.js';
+import { openWorkspace } from '../../../workspace.js';
+import { confirm, confirmChange } from '../../prompts/ask.js';
+import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
-import type { Options } from '../options.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 import {
   afterLeakLines,

@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import { authorityFiles, certificateKeyType, isFolder, readCertificate } from '#pki';
 import { ledgerEntryName } from '../../../certificates/find.js';
-import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/renew/held.js';
+import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/managed.js';
 import { command } from '../../../errors/hints.js';
-import { copyToControlPlaneHint, restartApiServerHint } from '../../../operations/deliveries/bundles.js';
+import { copyToControlPlaneHint, restartApiServerHint } from '../../../operations/kubernetes/bundles.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { findUnreplacedCertificates } from '../../../operations/rotation/old-certificates.js';
 import { apiServerUser } from '../../../plan/applications.js';
 import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
 import { describeNewPortalKeys, type Lockout, portalLockouts, portalMovesKeys } from '../../../portal/lockouts.js';
-import { quoteIfNeeded } from '../../../text/shown.js';
+import { quoteIfNeeded } from '../../../util/format.js';
 import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } from '../../../workspace/control-plane.js';
 import { issuedFolder, kubeadmFolder, oldPkiFolder, pkiFolder } from '../../../workspace/layout.js';
 import { rotationReplacesKeys, serverCaFolder } from '../../../workspace/rotation-stage.js';
-import type { Context } from '../command.js';
+import type { Context } from '../../command.js';
 import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.js';
 
 // What `cert rotate-ca` tells the operator about clients.

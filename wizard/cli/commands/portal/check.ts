@@ -17,11 +17,11 @@ import {
   userNameFromClaims,
 } from '../../../portal/enrolment/sign-in/account.js';
 import { OidcProvider } from '../../../portal/enrolment/sign-in/provider.js';
-import { quoteIfNeeded } from '../../../text/shown.js';
+import { quoteIfNeeded } from '../../../util/format.js';
 import { manualPath } from '../../../version.js';
 import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 const waitMs = 10 * 60_000;

@@ -3,7 +3,7 @@
 import { describeRole, type UserAccess } from '../../../access/resulting.js';
 import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
-import { currentTransport } from '../../../store/transport.js';
+import { currentTransport } from '../../../client/transport.js';
 import type { Terminal } from '../../terminal.js';
 import { formatGrantExpiry } from '../until.js';
 

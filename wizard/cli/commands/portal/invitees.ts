@@ -4,15 +4,15 @@ import { resolve } from 'node:path';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { ownersOutsidePlan } from '../../../operations/users/name-owner.js';
+import { ownersOutsidePlan } from '../../../operations/credentials/name-owner.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import type { Invitee } from '../../../portal/invite.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { requirePlanFile } from '../plan-file.js';
 import { parsePrefixOptions } from '../role/permissions.js';
 import { parseUntilOption } from '../until.js';
@@ -32,7 +32,7 @@ async function withChosenRole(context: Context, plan: Plan, invitee: Invitee): P
   const { name, roles } = invitee;
   if (roles.length > 0 || usersOf(plan).some((user) => user.name === name)) return invitee;
   if (ownersOutsidePlan(plan, await synchronizePortal(plan, context.dir, context.now())).has(name)) return invitee;
-  const { askForRole } = await import('../../questions/role-choice.js');
+  const { askForRole } = await import('../../prompts/role-choice.js');
   const chosen = await askForRole(plan, name);
   return typeof chosen === 'string' ? { ...invitee, roles: [chosen] } : withNewRole(context, plan, invitee, [chosen]);
 }

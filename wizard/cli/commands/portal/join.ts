@@ -16,10 +16,10 @@ import {
 } from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
 import type { EnrolmentOffer } from '../../../portal/enrolment/enrolment.js';
-import { pluralize, quoteIfNeeded, quoteValue } from '../../../text/shown.js';
+import { pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import { readSecret } from '../../secret-input.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { explainMissingClient, explainRenewal, firstCommands, offerRenewal, testConnection } from './joined.js';
 
 /** Certificates are backdated by this much, to allow for clock skew. */

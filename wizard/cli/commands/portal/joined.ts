@@ -9,10 +9,10 @@ import { command, withoutCaller } from '../../../errors/hints.js';
 import { findKit } from '../../../operations/users/kit-folder.js';
 import { scheduleRenewal } from '../../../portal/client/schedule.js';
 import type { JoinedKit } from '../../../portal/enrolment/enrolment.js';
-import { findInPath } from '../../../system/find-in-path.js';
-import { confirm } from '../../questions/ask.js';
+import { findInPath } from '../../../util/find-in-path.js';
+import { confirm } from '../../prompts/ask.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../command.js';
+import type { Context } from '../../command.js';
 
 const isWindows = process.platform === 'win32';
 

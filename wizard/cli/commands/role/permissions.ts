@@ -3,7 +3,7 @@ import { usageError } from '../../../errors/usage.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import type { Access } from '../../../plan/plan.js';
 import { accessTypes } from '../../../plan/values.js';
-import { quoteValue } from '../../../text/shown.js';
+import { quoteValue } from '../../../util/format.js';
 
 /** Reads `--read`, `--write` and `--readwrite`. @throws WizardError `usage` */
 export function parsePrefixOptions(given: Partial<Record<Access, readonly string[] | undefined>>): PlanPermission[] {

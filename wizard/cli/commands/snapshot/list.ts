@@ -3,11 +3,11 @@ import type { ExitCode } from '../../../errors/errors.js';
 import { exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { describeLocalBackups, latestFirst, listHostBackups } from '../../../operations/recovery/backup-locations.js';
-import { backupFolder } from '../../../store/backup-files.js';
-import { formatFileSize } from '../../../text/shown.js';
-import { openWorkspace } from '../../../workspace/workspace.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import { backupFolder } from '../../../client/backup-files.js';
+import { formatFileSize } from '../../../util/format.js';
+import { openWorkspace } from '../../../workspace.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 export async function snapshotListCommand(context: Context, { json }: Options<'snapshot list'>): Promise<ExitCode> {

@@ -7,13 +7,13 @@ import { usageError } from '../../../errors/usage.js';
 import { describeForeignBackup } from '../../../operations/recovery/backup-contents.js';
 import type { KeyRestorePlan, KeyRestoreRequest } from '../../../operations/recovery/missing-keys.js';
 import { planKeyRestore, restoreKeys } from '../../../operations/recovery/missing-keys.js';
-import { withRootClient } from '../../../store/client.js';
-import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
-import { openWorkspace } from '../../../workspace/workspace.js';
+import { withRootClient } from '../../../client/client.js';
+import { pluralize, quoteIfNeeded } from '../../../util/format.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../command.js';
+import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
-import type { Options } from '../options.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 const wholeStoreOptions = [

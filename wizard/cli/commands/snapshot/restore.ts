@@ -5,8 +5,8 @@ import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { applyPlanFiles } from '../../../operations/apply/files.js';
-import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
+import { applyPlanFiles } from '../../../operations/plan-files.js';
+import { requireAllMembersPlanned } from '../../../operations/member-state/unplanned.js';
 import {
   describeForeignBackup,
   isForeignStamp,
@@ -23,15 +23,15 @@ import {
 import type { EngineName, Plan } from '../../../plan/plan.js';
 import { engineNames } from '../../../plan/values.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { pluralize } from '../../../text/shown.js';
+import { pluralize } from '../../../util/format.js';
 import { recordClusterAuthorities } from '../../../workspace/cluster-authorities.js';
 import { restoredFolder } from '../../../workspace/layout.js';
-import { openWorkspace, type Workspace } from '../../../workspace/workspace.js';
+import { openWorkspace, type Workspace } from '../../../workspace.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { findPlan, readPlan } from '../plan-file.js';
-import { sayRevision } from '../recover/review.js';
+import { sayRevision } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {

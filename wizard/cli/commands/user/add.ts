@@ -13,22 +13,22 @@ import {
   verifyAddedUsers,
 } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
-import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
+import { describeCertificatesOutsideKit } from '../../../operations/credentials/certificates.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
-import { formatNames } from '../../../operations/users/reconcile-report.js';
-import { observeUserAccess } from '../../../operations/users/report.js';
+import { formatNames } from '../../../operations/credentials/reconcile-report.js';
+import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import { type Role, rootUserAndRole, type User } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { kitFiles, kitFolder } from '../../../workspace/layout.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
 import { approvePendingRequest } from '../portal/decisions.js';
 import { parsePrefixOptions } from '../role/permissions.js';
 import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
-import { confirmKeyFingerprint } from './agree.js';
-import { printAccess, warnOfKeptRoles } from './resulting-access.js';
+import { confirmKeyFingerprint } from '../confirm-request.js';
+import { printAccess, warnOfKeptRoles } from '../resulting-access.js';
 
 function warnOfExtraAccess(context: Context, { user, store }: AddedUser, access: AccessOfUsers | undefined): void {
   warnOfKeptRoles(context, access?.of(user.name));

@@ -1,20 +1,20 @@
 import type { ExitCode } from '../../../errors/errors.js';
-import { requireRole } from '../../../operations/roles.js';
+import { requireRole } from '../../../operations/users/roles.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
-import { observeUserAccess } from '../../../operations/users/report.js';
+import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
 import type { Plan } from '../../../plan/plan.js';
 import { rootUserAndRole } from '../../../plan/plan.js';
 import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
-import { quoteIfNeeded } from '../../../text/shown.js';
-import type { Context } from '../command.js';
+import { quoteIfNeeded } from '../../../util/format.js';
+import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import type { Options } from '../options.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 import { explainGrantExpiry, formatGrantExpiry } from '../until.js';
-import { chooseEndDate, printAccess } from './resulting-access.js';
+import { chooseEndDate, printAccess } from '../resulting-access.js';
 
 async function change(
   context: Context,

@@ -7,12 +7,12 @@ import { hostAdminUri } from '../../../artifacts/members.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { namesWithPassword } from '../../../operations/credentials/list.js';
-import { observeStore, reportUsers } from '../../../operations/users/report.js';
+import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { pluralize, quoteIfNeeded } from '../../../text/shown.js';
+import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 const expiringDays = 30;

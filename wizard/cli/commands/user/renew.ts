@@ -12,8 +12,8 @@ import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/r
 import { kitFiles } from '../../../workspace/layout.js';
 import { runGuarded } from '../../guard.js';
 import { certRenewCommand as renewCertificates } from '../cert/renew.js';
-import type { Context } from '../command.js';
-import { type Options, resolveOptionalPath } from '../options.js';
+import type { Context } from '../../command.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate user renew`: of a user in DIR, or of the kit in a folder that came from a portal. */

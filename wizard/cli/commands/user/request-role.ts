@@ -3,9 +3,9 @@ import { command, withoutCaller } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { readKitPortal } from '../../../portal/client/renew.js';
 import { requestRole } from '../../../portal/client/request-role.js';
-import { quoteIfNeeded } from '../../../text/shown.js';
-import type { Context } from '../command.js';
-import type { Options } from '../options.js';
+import { quoteIfNeeded } from '../../../util/format.js';
+import type { Context } from '../../command.js';
+import type { Options } from '../../catalogue/options.js';
 import { formatGrantExpiry, parseUntilOption } from '../until.js';
 
 /** `quorate user request KIT --role ROLE` */

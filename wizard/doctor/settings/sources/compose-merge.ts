@@ -3,7 +3,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { type Document, isNode, isScalar, visit } from 'yaml';
 import { pathExists } from '#pki';
-import { asRecord, valueAt } from '../../../text/input.js';
+import { asRecord, valueAt } from '../../../util/input.js';
 import { doctorWarningFinding } from '../../finding.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import { type Environment, parseAssignment, type YamlMapping } from './launch.js';

@@ -2,7 +2,7 @@
 
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { asRecord } from '../../../text/input.js';
+import { asRecord } from '../../../util/input.js';
 import { limitValueLength, unresolvedMarker } from '../values.js';
 import { findLaunchesInContainer } from './command.js';
 import { readComposeServices } from './compose-merge.js';

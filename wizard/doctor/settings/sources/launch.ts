@@ -1,5 +1,5 @@
 import type { EtcdVersion } from '../../../engine/etcd-flags.js';
-import type { asRecord } from '../../../text/input.js';
+import type { asRecord } from '../../../util/input.js';
 import type { UnitAccount } from './unit-account.js';
 
 export type YamlMapping = ReturnType<typeof asRecord>;

@@ -1,6 +1,6 @@
 // Reads the containers of Kubernetes manifests: pods, and workloads with a pod template.
 
-import { asRecord, valueAt } from '../../../text/input.js';
+import { asRecord, valueAt } from '../../../util/input.js';
 import { limitValueLength, unresolvedMarker } from '../values.js';
 import { findLaunchesInContainer } from './command.js';
 import type { SourceFile, SourceFiles } from './files.js';

@@ -2,7 +2,7 @@
 
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { isReadDenied } from '../../../system/file-access.js';
+import { isReadDenied } from '../../../util/file-access.js';
 import { doctorErrorFinding, doctorWarningFinding } from '../../finding.js';
 import { isResolved, placeholderMarker, unresolvedMarker } from '../values.js';
 import { findLaunchesInCommand } from './command.js';

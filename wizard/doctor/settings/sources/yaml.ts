@@ -1,5 +1,5 @@
 import { type Document, parseAllDocuments, type Tags } from 'yaml';
-import { asRecord } from '../../../text/input.js';
+import { asRecord } from '../../../util/input.js';
 import { type DoctorCode, doctorErrorFinding } from '../../finding.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import type { YamlMapping } from './launch.js';

@@ -18,14 +18,14 @@ import { rootUserAndRole } from '../../../plan/plan.js';
 import { type Probe, probeMembers } from '../../../probes/members.js';
 import { confirmed, type Verification } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { servesKubernetes, withRootClient } from '../../../store/client.js';
+import { servesKubernetes, withRootClient } from '../../../client/client.js';
 import { usesAdoptedFiles } from '../../../workspace/admin-files.js';
 import { adoptedLogin } from '../../../workspace/admin-login.js';
 import { isAdopted, type KnownClient } from '../../../workspace/adoption.js';
 import type { Session } from '../../../workspace/session.js';
-import { reopenWorkspace, type Workspace } from '../../../workspace/workspace.js';
-import { existingClientProbe } from '../../adopt/existing-clients.js';
-import { reconcileUsersAndReport } from '../../users/reconcile-report.js';
+import { reopenWorkspace, type Workspace } from '../../../workspace.js';
+import { existingClientProbe } from '../../users/existing-clients.js';
+import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 
 export interface AuthOptions {
   /** Enables auth even if the plan has no user for a Kubernetes API server. */

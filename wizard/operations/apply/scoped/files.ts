@@ -5,24 +5,24 @@ import type { LiveAccess } from '../../../access/drift.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { updatePasswords } from '../../../access/passwords.js';
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
-import type { ApplyStep } from '../../../apply/apply.js';
-import { formatChangeCount } from '../../../apply/apply.js';
+import type { ApplyStep } from '../../../artifacts/apply.js';
+import { formatChangeCount } from '../../../artifacts/apply.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { Plan } from '../../../plan/plan.js';
-import { withRootClient } from '../../../store/client.js';
+import { withRootClient } from '../../../client/client.js';
 import type { Session } from '../../../workspace/session.js';
-import type { Workspace } from '../../../workspace/workspace.js';
-import { reopenWorkspace } from '../../../workspace/workspace.js';
-import { observeLiveMembers } from '../../members/live.js';
-import { formatNames, reconcileUsersAndReport } from '../../users/reconcile-report.js';
-import { isAutomatic } from '../change.js';
+import type { Workspace } from '../../../workspace.js';
+import { reopenWorkspace } from '../../../workspace.js';
+import { observeLiveMembers } from '../../member-state/live.js';
+import { formatNames, reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
+import { isAutomatic } from '../../edits/change.js';
 import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
-import type { FileOptions } from '../files.js';
-import { applyPlanFiles } from '../files.js';
-import { findLockouts } from '../lockouts.js';
-import { findMissingMembers, findRefusedEdits, throwRefusals } from '../refusals.js';
+import type { FileOptions } from '../../plan-files.js';
+import { applyPlanFiles } from '../../plan-files.js';
+import { findLockouts } from '../../edits/lockouts.js';
+import { findMissingMembers, findRefusedEdits, throwRefusals } from '../../edits/refusals.js';
 
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */

@@ -2,7 +2,7 @@
 
 import * as oidc from 'openid-client';
 import { WizardError } from '../../../errors/errors.js';
-import { valueAt } from '../../../text/input.js';
+import { valueAt } from '../../../util/input.js';
 import { noAccessError } from './account.js';
 
 const maxReasonLength = 300;

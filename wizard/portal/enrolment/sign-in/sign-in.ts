@@ -11,7 +11,7 @@ import { timeAfterRemoval } from '../../../access/records/revocations.js';
 import { WizardError } from '../../../errors/errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { defaultCheckMinutes } from '../../../plan/values.js';
-import { formatTimestamp } from '../../../text/shown.js';
+import { formatTimestamp } from '../../../util/format.js';
 import { generateInvitationCode, hashCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';
 import { type Admission, admit, type EnrolmentMethod } from '../method.js';

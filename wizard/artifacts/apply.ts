@@ -1,0 +1,198 @@
+import { dirname, join } from 'node:path';
+import { listFolder, removeStaleTempFiles } from '#pki';
+import { type ArtifactChange, artifactPhases } from './artifact.js';
+import { updateBundles } from './bundles.js';
+import { desiredArtifacts } from './desired.js';
+import { type Artifact, handlerOf } from './kinds.js';
+import { requirePeerDomainKept } from './members.js';
+import { needsCaImport } from './missing-ca.js';
+import { readPkiState } from './reference.js';
+import { ArtifactRunContext, type ArtifactRunOptions } from './run-context.js';
+import { findSurplusArtifacts } from './surplus.js';
+import { resumeHint, WizardError } from '../errors/errors.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { type Plan, usersOf } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { ignoredModes, ignoresModes } from '../util/file-modes.js';
+import { pluralize } from '../util/format.js';
+import { recordAdoptedMembers } from '../workspace/adoption.js';
+import { withDirLedgers } from '../workspace/authority.js';
+import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
+import { kitsFolder } from '../workspace/layout.js';
+import { takeLock } from '../workspace/lock.js';
+import { finishCaSwap } from '../workspace/rotation-stage.js';
+
+/** One change that apply makes. */
+export interface ApplyStep extends ArtifactChange {
+  readonly artifact: Artifact;
+}
+
+export interface ApplyOptions extends ArtifactRunOptions {
+  readonly plan: Plan;
+  /** The users that changed. The files of others are not read: their client kit is only created if it is missing. */
+  readonly users?: readonly string[] | undefined;
+  /** Keeps files that the plan no longer needs; otherwise they are moved to DIR/retired. */
+  readonly keepSurplus?: boolean;
+  /** Keeps the client kits and the portal that the plan no longer has. */
+  readonly keepUserFiles?: boolean;
+  /** Stops the run between two steps. */
+  readonly signal: AbortSignal;
+  /** Prints a note for the user. */
+  readonly say: (text: string) => void;
+  /** Called before and after each step. */
+  readonly progress: (done: number, all: number, step: ApplyStep) => void;
+}
+
+/** The steps that apply would take, and how many files and folders are up to date. */
+interface Outstanding {
+  readonly steps: readonly ApplyStep[];
+  readonly kept: number;
+}
+
+/** Plans what apply would do, without changing anything. */
+export async function computePendingChanges(plan: Plan, dir: string, now: Date): Promise<Outstanding> {
+  const artifacts = await artifactsOf(plan, dir);
+  const steps = await stepsFor(artifacts, dir, now);
+  return { steps, kept: artifacts.length - steps.length };
+}
+
+export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
+  (await computePendingChanges(plan, dir, now)).steps;
+
+async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, users }: Partial<ApplyOptions> = {}) {
+  if (await needsCaImport(plan, dir)) return [];
+  const desired = desiredArtifacts(plan, dir, users && (await changedUsers(plan, dir, users)));
+  return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired, keepUserFiles))];
+}
+
+/** Adds the users without a client kit: the plan may have been edited. */
+async function changedUsers(plan: Plan, dir: string, users: readonly string[]): Promise<ReadonlySet<string>> {
+  const present = new Set(await listFolder(join(dir, kitsFolder)));
+  const missing = usersOf(plan).flatMap(({ name }) => (present.has(name) ? [] : [name]));
+  return new Set([...users, ...missing]);
+}
+
+/**
+ * Compares the artifacts with what exists in DIR.
+ * @throws PkiError `authority-broken`, or a file system error · WizardError `authority-incomplete`, `authority-differs`
+ */
+async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date): Promise<readonly ApplyStep[]> {
+  const reference = await readPkiState(dir, now);
+  const observed = await mapConcurrent(artifacts, async (artifact) => ({
+    artifact,
+    compare: await handlerOf(artifact).observe(dir),
+  }));
+  const steps = observed.flatMap(({ artifact, compare }): ApplyStep[] => {
+    const change = compare(reference);
+    return change === undefined ? [] : [{ ...change, artifact }];
+  });
+  if (steps.every(({ expiredSerial }) => expiredSerial === undefined)) return steps;
+  return withDirLedgers({ dir }, (ledgers) =>
+    steps.filter(
+      ({ expiredSerial: serial }) => serial === undefined || !ledgers.some((each) => each.revocationOf(serial)),
+    ),
+  );
+}
+
+// Keys are generated and files synced outside the event loop: several at a time keep disk and CPUs busy.
+const atOnceMax = 16;
+
+/** Deletes temporary files of killed runs in every folder that this run writes to. */
+async function sweep(dir: string, artifacts: readonly Artifact[]): Promise<number> {
+  const folders = new Set([dir, ...artifacts.map(({ path }) => dirname(join(dir, path)))]);
+  const swept = await Promise.all([...folders].map(removeStaleTempFiles));
+  return swept.reduce((sum, count) => sum + count, 0);
+}
+
+function cancelled(done: number, all: number): WizardError {
+  return new WizardError('cancelled', `stopped after ${done} of ${all} steps`, { done, all, hint: resumeHint });
+}
+
+/**
+ * Makes DIR match the plan and returns the steps it took, none if DIR was up to date. If it is killed, the next run continues.
+ *
+ * @throws WizardError `busy`, `cancelled`, `authority-incomplete` · PkiError
+ */
+export async function applyArtifacts(options: ApplyOptions): Promise<readonly ApplyStep[]> {
+  const lock = await takeLock(options.dir);
+  try {
+    return await work(options, lock.interrupted?.pid);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly ApplyStep[]> {
+  const { plan, dir, now, signal, say } = options;
+  await finishCaSwap(dir);
+  await requirePeerDomainKept(plan, dir);
+  await runtimeFor(plan).driver.checkSettings?.(dir);
+  // After an interrupted run, any user's files may be incomplete.
+  const users = interruptedPid === undefined ? options.users : undefined;
+  const artifacts = await artifactsOf(plan, dir, { ...options, users });
+  const swept = await sweep(dir, artifacts);
+  const steps = [...(await stepsFor(artifacts, dir, now()))];
+  if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));
+  const run = new ArtifactRunContext(options);
+  let done = 0;
+  const take = async (step: ApplyStep): Promise<void> => {
+    options.progress(done, steps.length, step);
+    const notes = await handlerOf(step.artifact).take(run, step.action);
+    done += 1;
+    options.progress(done, steps.length, step);
+    for (const note of notes) say(note);
+  };
+  try {
+    await prepare(run, steps);
+    const wasUnprotected = await protectFromGit(dir, plan);
+    const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
+    const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
+    if (warning !== undefined) say(warning);
+    if (createsKeys && ignoresModes(dir)) say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
+    for (const phase of Object.values(artifactPhases)) {
+      if (phase === artifactPhases.revocations && run.hasNewCrl) {
+        const copies = artifacts.filter(
+          (each) => handlerOf(each).phase === phase && !steps.some(({ artifact }) => artifact === each),
+        );
+        steps.push(...(await stepsFor(copies, dir, now())));
+      }
+      const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);
+      await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
+      if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
+    }
+    await updateBundles(plan, dir);
+    if (!runtimeFor(plan).layout.hasMemberFiles)
+      await recordAdoptedMembers(
+        dir,
+        plan.members.map(({ name }) => name),
+      );
+    return steps;
+  } finally {
+    await run.close();
+  }
+}
+
+/** Asks for the passphrase of the CA key before anything is written, if any step needs it. */
+async function prepare(run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
+  const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));
+  await made.find(({ prepare }) => prepare !== undefined)?.prepare?.(run);
+}
+
+function resumption(pid: number | undefined, left: number): string {
+  const run = pid === undefined ? 'an earlier run' : `an earlier run (process ${pid})`;
+  const rest = left === 0 ? 'it had nothing left to do' : `continuing with ${pluralize(left, 'change')}`;
+  return `${run} was interrupted; ${rest}`;
+}
+
+export const formatChangeCount = (steps: readonly ApplyStep[]): string => pluralize(steps.length, 'change');
+
+/** `41 changes: 1 CA, 20 folders, 8 certificates, 12 files` */
+export function stepSummary(steps: readonly ApplyStep[]): string {
+  const counts = new Map<string, number>();
+  for (const { artifact } of steps) {
+    const { called } = handlerOf(artifact);
+    counts.set(called, (counts.get(called) ?? 0) + 1);
+  }
+  const parts = [...counts].map(([called, count]) => pluralize(count, called));
+  return `${formatChangeCount(steps)}: ${parts.join(', ')}`;
+}

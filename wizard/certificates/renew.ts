@@ -1,0 +1,142 @@
+import { join } from 'node:path';
+import { authorityFiles, certificatesOf, dayMs, type LedgerEntry, pathExists, profileName, resolveProfile } from '#pki';
+import { withDirLedger } from '../workspace/authority.js';
+import { issuedFolder } from '../workspace/layout.js';
+import { readKnownChains } from './ca-checks.js';
+import type { ManagedCertificate } from './managed.js';
+import { join } from 'node:path';
+import { replaceKeyPair } from '#pki';
+import { openIssuer } from '../artifacts/issuer.js';
+import type { KeyPairArtifact } from '../artifacts/kinds/certificate.js';
+import { handlerOf } from '../artifacts/kinds.js';
+import { ArtifactRunContext } from '../artifacts/run-context.js';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { requirePeerNameKept } from '../runtime/peer-domain.js';
+import { membersFolder } from '../workspace/layout.js';
+import { takeLock } from '../workspace/lock.js';
+import type { Session } from '../workspace/session.js';
+import type { ManagedCertificate } from './managed.js';
+
+interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
+  readonly held: readonly ManagedCertificate[];
+  /** Validity; by default the plan's. */
+  readonly days: number | undefined;
+  /** Creates new keys; otherwise the keys are kept. */
+  readonly newKey: boolean;
+  readonly progress: (done: number, name: string) => void;
+}
+
+
+// A certificate of `cert issue` is renewed for as long as it was valid, unless the expiry of its CA had shortened that.
+
+
+/** The validity of a certificate's successor. @throws PkiError `ledger-damaged` */
+async function renewalDays(
+  dir: string,
+  { artifact, certificate }: ManagedCertificate,
+  now: Date,
+): Promise<number> {
+  const { days, profile, commonName: subject } = artifact.request;
+  if (certificate === undefined || !artifact.path.startsWith(issuedFolder(''))) return days;
+  const chains = await readKnownChains(dir);
+  const caExpiries = new Set(chains.flatMap(certificatesOf).map(({ notAfter }) => notAfter.toISOString()));
+  const earlier: LedgerEntry[] = [];
+  for (const { folder } of chains) {
+    if (!(await pathExists(join(dir, folder, authorityFiles.ledger)))) continue;
+    await withDirLedger(
+      { dir },
+      (ledger) => {
+        // The CA's certificate may have been extended since.
+        for (const { notAfter } of ledger.select({ now, profiles: ['root', 'intermediate'] })) caExpiries.add(notAfter);
+        earlier.push(...ledger.select({ now, subject, profiles: [profileName(profile)] }));
+      },
+      folder,
+    );
+  }
+  if (!caExpiries.has(certificate.notAfter.toISOString())) return days;
+  const [whole] = earlier.filter(({ notAfter }) => !caExpiries.has(notAfter)).sort((a, b) => b.at.localeCompare(a.at));
+  const { daysDefault, daysMax } = resolveProfile(profile);
+  const intended = whole && Math.round((Date.parse(whole.notAfter) - Date.parse(whole.notBefore)) / dayMs);
+  return Math.min(daysMax, Math.max(days, intended ?? daysDefault));
+}
+
+/**
+ * Renews certificates. Readers find either the old or the new certificate; with a new key there is a moment in which only the key
+ * is new.
+ *
+ * @returns notes for the user
+ * @throws WizardError `busy`, `usage`, `cancelled` · PkiError
+ */
+export async function renewManagedCertificates(options: RenewOptions): Promise<readonly string[]> {
+  const { dir, held, newKey, now, passphrases, signal, progress } = options;
+  if (newKey) refuseElsewhere(held);
+  else refuseCompromised(held);
+  refuseMissing(held);
+  for (const { artifact } of held)
+    if (artifact.path.startsWith(membersFolder)) await requirePeerNameKept(dir, artifact.request.names);
+  const lock = await takeLock(dir);
+  const run = new ArtifactRunContext({ dir, now, passphrases });
+  try {
+    const notes: string[] = [];
+    const renewals = await mapConcurrent(
+      held,
+      async (each) => ({ ...each, days: options.days ?? (await renewalDays(dir, each, now())) }),
+      1,
+    );
+    for (const [done, { name, artifact: planned, days }] of renewals.entries()) {
+      if (signal.aborted) throw cancelled(done, held.length);
+      progress(done, name);
+      const artifact = { ...planned, request: { ...planned.request, days } };
+      if (newKey && artifact.kind === 'key-pair') notes.push(...(await withNewKey(run, artifact)));
+      else notes.push(...(await handlerOf(artifact).take(run, 'renew')));
+    }
+    return notes;
+  } finally {
+    await run.close();
+    await lock.release();
+  }
+}
+
+async function withNewKey(run: ArtifactRunContext, artifact: KeyPairArtifact): Promise<readonly string[]> {
+  const { path, keyPath, keyType, request, title } = artifact;
+  const issued = await (await openIssuer(run, artifact)).issue({ ...request, keyType, now: run.now() });
+  await replaceKeyPair({ certificate: join(run.dir, path), key: join(run.dir, keyPath) }, issued);
+  return issued.notes.map((note) => `${title}: ${note}`);
+}
+
+function refuseElsewhere(held: readonly ManagedCertificate[]): void {
+  const elsewhere = held.filter(({ artifact }) => artifact.kind === 'certificate').map(({ name }) => name);
+  if (elsewhere.length === 0) return;
+  const what = `can't create new keys for ${elsewhere.join(', ')}: these users keep their own`;
+  const hint = 'ask them to run quorate user request NAME, or renew without --new-key';
+  throw new WizardError('key-elsewhere', what, { elsewhere, hint });
+}
+
+/** Refuses to renew a certificate for a compromised key. */
+function refuseCompromised(held: readonly ManagedCertificate[]): void {
+  const affected = held.filter(({ revocation }) => revocation?.reason === 'key-compromise');
+  if (affected.length === 0) return;
+  const compromised = affected.map(({ name }) => name);
+  const what = `the key of ${compromised.join(', ')} is compromised: it gets no new certificate`;
+  const hint = affected.every(({ artifact }) => artifact.kind === 'key-pair')
+    ? command('cert renew', ...compromised, '--new-key')
+    : `${command('cert renew NAME --new-key')}; users who keep their own key run quorate user request NAME`;
+  throw new WizardError('key-compromised', what, { compromised, hint });
+}
+
+/** Refuses missing certificates and keys that don't match, which are for apply to fix. */
+function refuseMissing(held: readonly ManagedCertificate[]): void {
+  const missing = held
+    .filter(({ standing, key }) => standing === 'missing' || key !== 'matches')
+    .map(({ name }) => name);
+  if (missing.length === 0) return;
+  const what = `can't renew ${missing.join(', ')}: certificate or key is missing, or they don't match`;
+  throw new WizardError('plan-differs', what, { missing, hint: `${command('apply')} fixes that` });
+}
+
+function cancelled(done: number, all: number): WizardError {
+  const hint = 'run the same command again to renew the rest';
+  return new WizardError('cancelled', `stopped after ${done} of ${all} certificates`, { done, all, hint });
+}

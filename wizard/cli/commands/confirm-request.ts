@@ -1,0 +1,33 @@
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { checkFingerprint } from '../../operations/users/approve.js';
+import { confirm } from '../prompts/ask.js';
+import type { Context } from '../command.js';
+import type { Options } from '../catalogue/options.js';
+
+/** Compares the key with `--fingerprint`, or asks. @throws WizardError `answer-refused`, `cancelled` */
+export async function confirmKeyFingerprint(
+  { terminal }: Context,
+  { fingerprint, yes }: Options<'user approve'>,
+  key: Parameters<typeof checkFingerprint>[0],
+  roles: readonly string[],
+): Promise<void> {
+  if (typeof fingerprint === 'string') return checkFingerprint(key, fingerprint);
+  if (yes === true || !terminal.interactive) return;
+  if (await confirm(`Is the fingerprint the same, and should the user get the roles ${roles.join(', ')}?`)) return;
+  throw new WizardError('cancelled', 'cancelled: nothing was changed');
+}
+
+/** @throws WizardError `answer-refused`, `cancelled` */
+export async function confirmRoleRequest(
+  { terminal }: Context,
+  { fingerprint, yes }: Options<'user approve'>,
+  question: string,
+): Promise<void> {
+  if (fingerprint !== undefined)
+    throw new WizardError('answer-refused', 'no key waits for approval, but a request for another role', {
+      hint: `${command('access requests')} shows it; approve it without --fingerprint`,
+    });
+  if (yes === true || !terminal.interactive || (await confirm(question))) return;
+  throw new WizardError('cancelled', 'cancelled: nothing was changed');
+}

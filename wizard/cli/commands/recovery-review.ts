@@ -1,0 +1,40 @@
+// What the commands that recover a cluster print.
+
+import type { PlannedRecovery } from '../../operations/recovery/recover.js';
+import type { RestoreResult } from '../../operations/restore.js';
+import {
+  chosenRestore,
+  describeLoss,
+  memberLines,
+  newerDataWarnings,
+  recoveryLines,
+  recoveryWarnings,
+  summarizeProblem,
+} from '../../rollout/recovery/describe.js';
+import type { Terminal } from '../terminal.js';
+
+export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): void {
+  const { steps, observed } = recovery;
+  const summary = summarizeProblem(recovery, observed);
+  terminal.say(summary === chosenRestore ? summary : `problem: ${summary}`);
+  for (const line of [...memberLines(observed.members), ...recoveryLines(steps)]) terminal.say(line);
+  terminal.say(`what may be lost: ${describeLoss(steps)}`);
+  for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(steps)]) terminal.warn(warning);
+}
+
+export function sayRevision(
+  terminal: Terminal,
+  { revision, bump, isKubernetes, staleTokenUsers = [] }: RestoreResult,
+): void {
+  const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
+  if (bump > 0)
+    terminal.say(
+      `${reason}raised the revision to ${revision} and marked it compacted, so that clients reload their caches`,
+    );
+  else if (isKubernetes)
+    terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
+  if (staleTokenUsers.length > 0)
+    terminal.warn(
+      `once the restored cluster runs, restart the clients that sign in with a password (${staleTokenUsers.join(', ')}): etcd leaves requests with their old tokens unanswered`,
+    );
+}

@@ -1,0 +1,198 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { DistinctQuestion } from 'inquirer';
+import { WizardError } from '../../errors/errors.js';
+import type { Finding } from '../../errors/finding.js';
+import { whilePrompting } from '../prompting.js';
+import { questionColumns, wrapQuestion } from '../wrap.js';
+import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.js';
+import {
+  type Answer,
+  backAnswer,
+  type ChoiceQuestion,
+  hasNumericLabels,
+  type Prompter,
+  type Question,
+} from './question.js';
+
+// The only file that uses inquirer, which is loaded at the first prompt. Prompts go to stderr: stdout is for results.
+
+type Prompt = DistinctQuestion<{ answer: Answer }> & { readonly type: string };
+type PromptFunction = (config: object, context: object) => Promise<unknown>;
+type Judged = Question & { check(value: string): Promise<Finding | undefined> };
+
+/** The width of the `> ` before a validation message. */
+const margin = 2;
+/** The key of the answer in inquirer's result. */
+const name = 'answer';
+
+const validator = (question: Judged) => async (value: string) => {
+  const finding = await question.check(question.kind === 'secret' ? value : value.trim());
+  return finding === undefined ? true : wrapQuestion(findingText(finding), margin);
+};
+
+/** Whether a text fits after the last line of a message. */
+const fitsBeside = (message: string, text: string): boolean =>
+  margin + (message.split('\n').at(-1) ?? '').length + 1 + text.length < questionColumns();
+
+/** The message, and a line break where its default would not fit beside it. */
+function fitted({ message, default: proposal }: Question): string {
+  const text = wrapQuestion(message, margin);
+  return fitsBeside(text, `(${typeof proposal === 'string' ? proposal : 'Y/n'}) `) ? text : `${text}\n `;
+}
+
+/** Lines of a menu besides its choices, and the line above it. */
+const frameRows = 6;
+
+function menuOf(question: ChoiceQuestion): Prompt {
+  const message = wrapQuestion(question.message, margin);
+  const choices = question.choices.map(({ value, label, description }) => ({
+    value,
+    name: label,
+    description: wrapQuestion(description),
+    // What is shown once it is chosen.
+    short: fitsBeside(message, label) ? label : `\n  ${label}`,
+  }));
+  const pageSize = Math.max(7, (process.stderr.rows ?? 24) - frameRows);
+  const menu = { name, message, default: question.default, pageSize } as const;
+  if (!hasNumericLabels(question)) return { type: 'select', ...menu, choices };
+  // A select prompt would treat a typed digit as a line number.
+  const source = (typed = '') => choices.filter(({ name }) => name.toLowerCase().startsWith(typed.toLowerCase()));
+  return { type: 'search', ...menu, source };
+}
+
+function promptOf(question: Question): Prompt {
+  switch (question.kind) {
+    case 'text':
+      return {
+        type: 'input',
+        name,
+        message: fitted(question),
+        default: question.default,
+        ...(question.isList && { prefill: 'editable' }),
+        validate: validator(question),
+      };
+    case 'choice':
+      return menuOf(question);
+    case 'yes-no':
+      return { type: 'confirm', name, message: fitted(question), default: question.default };
+    case 'secret':
+      return {
+        type: 'password',
+        name,
+        message: wrapQuestion(question.message, margin),
+        mask: true,
+        validate: validator(question),
+      };
+  }
+}
+
+/** Runs a prompt, and clears it from the screen if it is aborted. */
+async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
+  const { createPromptModule } = await import('inquirer');
+  const ask = createPromptModule({ output: process.stderr, signal });
+  const builtIn = ask.prompts[question.type] as PromptFunction;
+  // inquirer copies its options before a prompt starts, but whether to clear it is only known when it ends.
+  const clearing: PromptFunction = (config, context) =>
+    builtIn(config, {
+      ...context,
+      get clearPromptOnDone() {
+        return signal.aborted;
+      },
+    });
+  ask.registerPrompt(question.type, clearing);
+  return (await ask([question]))[name];
+}
+
+/** inquirer throws this error when Ctrl-C or Ctrl-D is typed. */
+const isExit = (error: unknown): boolean => error instanceof Error && error.name === 'ExitPromptError';
+
+let ignoresTypeAhead = false;
+const drainMs = 50;
+
+/** Keeps what is typed during a slow check from answering the next question, which the user has not seen yet. */
+export function ignoreTypeAhead(): void {
+  ignoresTypeAhead = true;
+}
+
+async function drainInput(): Promise<void> {
+  ignoresTypeAhead = false;
+  process.stdin.resume();
+  await delay(drainMs);
+  process.stdin.pause();
+}
+
+async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
+  if (ignoresTypeAhead) await drainInput();
+  const goingBack = new AbortController();
+  const { signal } = goingBack;
+  const onKey = (_: unknown, key: { readonly name?: string } | undefined): void => {
+    if (mayGoBack && key?.name === 'escape') goingBack.abort();
+  };
+  // inquirer submits the first line of a paste, and drops the others.
+  let furtherLines = '';
+  const onData = (chunk: Buffer | string): void => {
+    const [, rest] = /[\r\n](.*)/s.exec(String(chunk)) ?? [];
+    if (rest !== undefined) furtherLines = ` ${rest.replace(/\s+/g, ' ')}`;
+  };
+  if (question.kind === 'text' && question.isList) process.stdin.prependListener('data', onData);
+  process.stdin.on('keypress', onKey);
+  try {
+    const answer = await prompt(promptOf(question), signal);
+    return typeof answer === 'string' && question.kind !== 'secret' ? (answer + furtherLines).trim() : answer;
+  } catch (error) {
+    if (signal.aborted) return backAnswer;
+    throw error;
+  } finally {
+    process.stdin.off('keypress', onKey).off('data', onData);
+  }
+}
+
+/** A prompt does not know what was done before it; a caller that does can say so. */
+const cancelled = (cause: unknown): WizardError =>
+  new WizardError('cancelled', 'cancelled', { hint: 'the same command asks again', cause, atPrompt: true });
+
+/** Prompts with inquirer, or line by line in plain mode. Secrets always use inquirer, which hides the input. */
+export const prompter: Prompter = {
+  async ask(question, mayGoBack) {
+    const plain = usesPlainPrompts() && question.kind !== 'secret';
+    try {
+      return await whilePrompting(() => (plain ? askWithPlainPrompt : askOnScreen)(question, mayGoBack));
+    } catch (error) {
+      if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
+      throw cancelled(error);
+    }
+  },
+};
+
+const askOne = (question: Question): Promise<Answer | typeof backAnswer> => prompter.ask(question, false);
+
+/** Prompts for one of several choices. @throws WizardError `cancelled` */
+export const chooseOne = async (message: string, choices: ChoiceQuestion['choices']): Promise<string> =>
+  String(await askOne({ kind: 'choice', id: 'choice', message, choices, default: choices[0]?.value ?? '' }));
+
+/** @throws WizardError `cancelled` */
+export async function confirm(message: string): Promise<boolean> {
+  return (await askOne({ kind: 'yes-no', id: 'confirm', message, default: true })) === true;
+}
+
+/** A confirmation that defaults to no. @throws WizardError `cancelled` */
+export async function confirmChange(message: string): Promise<boolean> {
+  return (await askOne({ kind: 'yes-no', id: 'change', message, default: false })) === true;
+}
+
+/**
+ * Prompts twice for a hidden value; returns an empty string if the user only presses Enter.
+ * @throws WizardError `cancelled`
+ */
+export async function askNewSecret(message: string, object: (value: string) => Finding | undefined): Promise<string> {
+  const ask = (text: string, check: (value: string) => Finding | undefined): Promise<Answer | typeof backAnswer> =>
+    askOne({ kind: 'secret', id: 'secret', message: text, default: '', check: async (value) => check(value) });
+  const first = String(await ask(message, (value) => (value === '' ? undefined : object(value))));
+  if (first === '') return first;
+  await ask('The same again', (value) => (value === first ? undefined : { what: 'the entries do not match' }));
+  return first;
+}
+
+/** Prompts once for a hidden value. @throws WizardError `cancelled` */
+export const askExistingSecret = async (message: string): Promise<string> =>
+  String(await askOne({ kind: 'secret', id: 'secret', message, default: '', check: async () => undefined }));

@@ -1,0 +1,98 @@
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import { prefixQuestion, roleQuestion } from './role-questions.js';
+import { chooseOne, prompter } from './ask.js';
+
+export interface NewRoleChoice {
+  readonly access: 'read' | 'readwrite';
+  readonly prefix: string;
+}
+
+/** No role has a control character in its name. */
+const newRoles = [
+  {
+    value: '\0read',
+    access: 'read',
+    label: 'read-only access',
+    description: 'a new role that reads the keys with a prefix',
+  },
+  {
+    value: '\0readwrite',
+    access: 'readwrite',
+    label: 'a new role',
+    description: 'reads and writes the keys with a prefix',
+  },
+] as const;
+
+/** @returns an existing role, or the permission of a new one @throws WizardError `cancelled` */
+export async function askForRole(plan: Plan, user: string): Promise<string | NewRoleChoice> {
+  // root stays last.
+  const chosen = await chooseOne(`Role of ${user}`, roleQuestion(plan).choices.toSpliced(-1, 0, ...newRoles));
+  return completeChoice(plan, user, chosen);
+}
+
+const noUser = { value: '\0none', label: 'no user', description: 'it is locked out once auth is enabled' };
+
+const allKeys = { value: '\0all', label: 'all keys', description: 'a new role that reads and writes every key' };
+
+interface ClientInQuestion {
+  readonly name: string;
+  readonly file: string;
+  readonly notAfter: Date | undefined;
+  /** Members need no user, but a client may share a member's certificate. */
+  readonly isMember: boolean;
+  readonly needsRoot: boolean;
+}
+
+/** The default keeps a client working, without letting it manage users and members. */
+function defaultRoleOf({ isMember, needsRoot }: ClientInQuestion): string {
+  if (needsRoot) return rootUserAndRole;
+  return isMember ? noUser.value : allKeys.value;
+}
+
+/** Like `askForRole`, for a client that enabling auth would lock out. @returns undefined if it gets no user */
+export async function askForClientRole(
+  plan: Plan,
+  client: ClientInQuestion,
+): Promise<string | NewRoleChoice | undefined> {
+  const { name, file, notAfter, isMember } = client;
+  const expiry = notAfter === undefined ? '' : `, until ${notAfter.toISOString().slice(0, 10)}`;
+  const who = `${name} (${quoteIfNeeded(file)}${expiry})`;
+  const planned = roleQuestion(plan).choices.map((choice) =>
+    choice.value === rootUserAndRole
+      ? { ...choice, description: 'for API servers and jobs that save snapshots' }
+      : choice,
+  );
+  const chosen = await prompter.ask(
+    {
+      kind: 'choice',
+      id: 'role',
+      message: isMember
+        ? `${who} belongs to a member. Role, if a client uses it too`
+        : `${who} would be locked out. Role for its user`,
+      choices: [allKeys, ...newRoles, ...planned, isMember ? { ...noUser, description: 'members need none' } : noUser],
+      default: defaultRoleOf(client),
+    },
+    false,
+  );
+  if (chosen === noUser.value) return undefined;
+  return chosen === allKeys.value ? { access: 'readwrite', prefix: '' } : completeChoice(plan, name, String(chosen));
+}
+
+/** etcd does not report by which protocol a client connects. */
+export async function askWhetherHttp(name: string): Promise<boolean> {
+  const message = `Does ${name} use the HTTP API instead of gRPC, as Patroni, APISIX and curl do?`;
+  const isLikely = /patroni|apisix/i.test(name);
+  return (await prompter.ask({ kind: 'yes-no', id: 'http', message, default: isLikely }, false)) === true;
+}
+
+/** Asks for the prefix of a new role. */
+async function completeChoice(plan: Plan, user: string, chosen: string): Promise<string | NewRoleChoice> {
+  const access = newRoles.find(({ value }) => value === chosen)?.access;
+  if (access === undefined) return chosen;
+  const [inUse = '/'] = plan.access.roles
+    .flatMap(({ permissions }) => permissions)
+    .flatMap((permission) => ('prefix' in permission && permission.prefix !== '' ? permission.prefix : []));
+  const prefix = await prompter.ask({ ...prefixQuestion, default: access === 'read' ? inUse : `/${user}/` }, false);
+  return { access, prefix: String(prefix) };
+}

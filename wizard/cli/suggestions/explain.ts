@@ -1,0 +1,179 @@
+// Finds the hints for a command line that can't run.
+
+import type { NextStep } from '../../errors/hints.js';
+import { findClosestMatch } from '../../util/nearest.js';
+import { commands } from '../catalogue/catalogue.js';
+import { type CliCommand, connectionOptions } from '../command.js';
+import { adviceTable } from './advice.js';
+import {
+  findCommand,
+  firstWords,
+  flagOf,
+  flagsOf,
+  isOption,
+  type Line,
+  optionValue,
+  optionValues,
+  ownFlagsOf,
+  startsWith,
+  subcommandsOf,
+} from './line.js';
+import { readCluster, step, withFlag } from './situation.js';
+import { formatOptions, nouns } from './synonyms.js';
+import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
+
+/** A command line after the translation of synonyms, and where it was typed. */
+export interface Attempt {
+  readonly line: Line;
+  readonly dir: string;
+  readonly interactive: boolean;
+}
+
+const destructiveWords =
+  /^(?:remove|revoke|replace|restore|recover|reject|rotate-ca|del|down|compact|drop|data|prune|force|uninstall|withdraw|backup|new-cluster|finish)\b/;
+
+/** A similar spelling is no reason to suggest a destructive word, or `deploy` for `undeploy`. */
+function findMistyped(typed: string, valid: readonly string[]): string | undefined {
+  const meant = findClosestMatch(typed, valid);
+  if (meant === undefined || destructiveWords.test(meant)) return undefined;
+  const negation = /^(?:un|no-?|dis|de)/;
+  return negation.test(typed) === negation.test(meant) ? meant : undefined;
+}
+
+/** Options of other tools for what Quorate takes as an argument. */
+const argumentFlags = /^(?:-o|--(?:name|user|member|serial|file|from|out|output|rev|revision))$/;
+
+/** Any other option is assumed to take a value. */
+const switches = ['--prefix', '--from-key', '--follow', '-f', '--force', '--yes', '-y', '--json'];
+
+const argumentsOf = ({ words, rest }: Line): readonly string[] => [
+  ...words,
+  ...rest.filter((arg, at) => {
+    const before = rest[at - 1] ?? '';
+    return !isOption(arg) && (!isOption(before) || before.includes('=') || switches.includes(before));
+  }),
+];
+
+/** Keeps a suggested command on the cluster that `--endpoints` has named. */
+function withConnection(suggested: NextStep, line: Line): NextStep {
+  const { command } = suggested;
+  const entry = command && findCommand(command);
+  if (command === undefined || entry === undefined || optionValue(line, '--endpoints') === undefined) return suggested;
+  if (!flagsOf(entry).has('--endpoints') || command.includes('--as'))
+    return { command, text: `${suggested.text} (for the cluster of the plan, not that of --endpoints)` };
+  const flags = Object.keys(connectionOptions).map((syntax) => syntax.replace(/ .*/, ''));
+  const given = flags.flatMap((flag) => {
+    // etcdctl's --user may contain the password.
+    const value = flag === '--user' ? optionValue(line, flag)?.replace(/:.*/s, '') : optionValue(line, flag);
+    return value === undefined || command.includes(flag) ? [] : [flag, value];
+  });
+  return { ...suggested, command: [...command, ...given] };
+}
+
+/** @param keys of the table; the first that exists is used @param name the words before the arguments */
+async function advise({ line, dir, interactive }: Attempt, keys: readonly string[], name: string): Promise<NextStep[]> {
+  const [advice] = keys.flatMap((key) => adviceTable.get(key) ?? []);
+  if (advice === undefined) return [];
+  const steps = advice({
+    cluster: await readCluster(dir),
+    dir,
+    operands: argumentsOf(line).slice(name.split(' ').length),
+    apply: interactive ? 'apply' : 'apply --live --yes',
+    values: (flag) => optionValues(line, flag),
+    has: (...flags) => line.rest.some((arg) => flags.includes(flagOf(arg))),
+    value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],
+  });
+  return steps.map((each) => withConnection(each, line));
+}
+
+async function explainAmbiguous(attempt: Attempt): Promise<readonly NextStep[]> {
+  const { line } = attempt;
+  const [verb = '', what = '', ...names] = line.words;
+  const user = withFlag('--as', optionValue(line, '--as'));
+  const typedCommand = ['kv', verb];
+  const onKey = (text: string, ...args: readonly string[]): NextStep =>
+    withConnection({ text, command: [...typedCommand, ...args, ...user] }, line);
+  const forKey = onKey(`for the key "${what}"`, what);
+  if (what === 'keys' && verb === 'get') return [...(await advise(attempt, ['kv list'], 'get keys')), forKey];
+  const keys = names.length > 0 ? names : ['KEY'];
+  if (['key', 'keys', 'kv'].includes(what))
+    return [...keys.map((key) => onKey(names.length > 0 ? `for the key "${key}"` : 'for any key', key)), forKey];
+  if (['prefix', 'prefixes'].includes(what))
+    return [...keys.map((key) => onKey(`for all keys that begin with ${key}`, '--prefix', key)), forKey];
+  const words = nouns.has(what) ? translateWords([what, verb === 'del' ? verb : 'get', ...names]) : [what];
+  if (!nouns.has(what) && !adviceTable.has(what))
+    return [withConnection(step('for the cluster', what === 'logs' ? what : 'status'), line), forKey];
+  if (findCommand(words) !== undefined)
+    return [withConnection({ text: `for the ${what}`, command: words }, line), forKey];
+  return [...(await explainCommand({ ...attempt, line: { ...line, words } })), forKey];
+}
+
+const maxMentions = 3;
+
+/** The commands whose name or summary has this word. */
+function findMentioning(word: string): NextStep[] {
+  const mentions = ({ name, summary }: CliCommand): boolean =>
+    `${name} ${summary}`.toLowerCase().split(/\W+/).includes(word);
+  const found = commands.filter(mentions);
+  const harmless = found.filter(({ name }) =>
+    name.split(' ').every((part) => part === word || !destructiveWords.test(part)),
+  );
+  return harmless.length > maxMentions
+    ? []
+    : harmless.map(({ name, summary }) => step(`to ${summary}`, name, '--help'));
+}
+
+export async function explainCommand(attempt: Attempt): Promise<readonly NextStep[]> {
+  const { words } = attempt.line;
+  if (isAmbiguous(words)) return explainAmbiguous(attempt);
+  const [first = '', second = ''] = words;
+  const key = [`${first} ${second}`, first].find((each) => adviceTable.has(each) && startsWith(words, each));
+  if (key !== undefined) return advise(attempt, [key], key);
+  const isGroup = firstWords.includes(first);
+  const valid = isGroup ? subcommandsOf(first) : [...firstWords, 'help'];
+  const meant = findMistyped(isGroup ? second : first, valid);
+  const program = isGroup ? `quorate ${first}` : 'quorate';
+  if (meant !== undefined) return [{ text: `did you mean ${program} ${meant}?` }];
+  const all = { text: `the commands${isGroup ? ` of ${first}` : ''} are ${valid.join(', ')}` };
+  return [all, ...findMentioning(isGroup ? second : first)];
+}
+
+export async function explainOption(
+  attempt: Attempt,
+  command: CliCommand,
+  typed: string,
+): Promise<readonly NextStep[]> {
+  const { name } = command;
+  const flag = withTwoDashes(typed);
+  const advice = await advise(attempt, [`${name} ${flag}`, `${name.split(' ')[0]} ${flag}`, flag], name);
+  if (advice.length > 0) return advice;
+  const flags = flagsOf(command);
+  if (flags.has(flag)) return [{ text: `${flag} takes no value` }];
+  if (formatOptions.includes(flag) && flags.has('--json') && optionValue(attempt.line, typed) === 'yaml')
+    return [{ text: 'the output is text, or JSON with --json' }];
+  const hasArguments = command.kind !== 'passed' && command.arguments !== undefined;
+  const lacksArguments = hasArguments && argumentsOf(attempt.line).join(' ') === name && name !== 'init';
+  if (lacksArguments && argumentFlags.test(flag))
+    return [{ text: `omit ${typed}: the usage shows what to give as arguments` }];
+  // Without the dashes, which would make all short names similar.
+  const names = [...flags.keys()].filter((each) => each.startsWith('--')).map((each) => each.slice(2));
+  const meant = findMistyped(flag.replace(/^-+/, ''), names);
+  if (meant !== undefined) return [{ text: `did you mean --${meant}?` }];
+  const own = [...ownFlagsOf(command).keys()].filter((each) => each.startsWith('--'));
+  return [{ text: `the options of ${name} are ${[...own, '--dir', '--help'].join(', ')}` }];
+}
+
+export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
+  advise(attempt, [`${name} …`], name);
+
+/** For `--read` or the like without a value, as in `--prefix /a/ --read`. */
+export const explainMissingPrefix = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
+  advise(attempt, [`${name} --prefix`], name);
+
+/** For a command that exists, but does not apply to these members. */
+export const adviseInstead = (
+  wish: 'stop' | 'restart' | 'destroy',
+  members: readonly string[],
+  dir: string,
+): Promise<readonly NextStep[]> =>
+  advise({ line: { words: [wish, ...members], rest: [] }, dir, interactive: true }, [wish], wish);

@@ -1,0 +1,130 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { join } from 'node:path';
+import { ChannelPool, type ClientTls, EtcdClient } from '#cluster';
+import { type ClientFiles, readClientFiles } from '#pki';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { apiServerUser } from '../plan/applications.js';
+import type { Member } from '../plan/plan.js';
+import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../workspace/admin-files.js';
+import { readAdminLogin } from '../workspace/admin-login.js';
+import { kitFiles } from '../workspace/layout.js';
+import { ownerHint } from '../workspace/ownership.js';
+import { readPassword } from '../workspace/passwords.js';
+import { currentTransport } from './transport.js';
+
+function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {
+  const inDir = (path: string | undefined): string | undefined => path && join(dir, path);
+  return readClientFiles({ ca: inDir(files.ca), certificate: inDir(files.certificate), key: inDir(files.key) });
+}
+
+/** What root connects with. @throws PkiError */
+export const readAdminTls = async (dir: string): Promise<ClientFiles> => readTls(dir, await adminFiles(dir));
+
+async function loginOf(user: string, dir: string) {
+  if (user === rootUserAndRole) {
+    const login = await readAdminLogin(dir);
+    return login && { ...login, outranksCertificate: await usesAdoptedFiles(dir) };
+  }
+  const password = await readPassword(join(dir, kitFiles(user).password));
+  return password === undefined ? undefined : { user, password, outranksCertificate: false };
+}
+
+/** A user's client kit in DIR, for several connections. */
+export interface LoadedKit {
+  readonly tls: ClientFiles;
+  connect(members: readonly Member[]): Promise<EtcdClient>;
+}
+
+async function readKit(user: string, dir: string, pool?: ChannelPool): Promise<LoadedKit> {
+  const tls = user === rootUserAndRole ? await readAdminTls(dir) : await readTls(dir, kitFiles(user));
+  const login = await loginOf(user, dir);
+  return {
+    tls,
+    async connect(members) {
+      const client = await connectToMembers(members, tls, pool);
+      client.useLogin(login);
+      return client;
+    },
+  };
+}
+
+const sharedRoot = new AsyncLocalStorage<{ readonly dir: string; readonly kit: () => Promise<LoadedKit> }>();
+
+/**
+ * During `work`, root's kit is read once, and its clients share one connection to each member. Only for work that changes
+ * no certificate and restarts no member.
+ */
+export async function withSharedRoot<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
+  const pool = new ChannelPool();
+  let loaded: Promise<LoadedKit> | undefined;
+  const kit = (): Promise<LoadedKit> => {
+    loaded ??= readKit(rootUserAndRole, dir, pool);
+    return loaded;
+  };
+  return sharedRoot.run({ dir, kit }, work).finally(() => pool.close());
+}
+
+/** The kit's password is used if its certificate does not sign in. @throws PkiError */
+export function loadKit(user: string, dir: string): Promise<LoadedKit> {
+  const shared = sharedRoot.getStore();
+  return user === rootUserAndRole && shared?.dir === dir ? shared.kit() : readKit(user, dir);
+}
+
+/** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
+export const connectAs = async (user: string, plan: Plan, dir: string): Promise<EtcdClient> =>
+  (await loadKit(user, dir)).connect(plan.members);
+
+/** Connects using the running command's transport, which may be a tunnel. */
+export async function connectToMembers(
+  members: readonly Member[],
+  tls: ClientTls,
+  pool?: ChannelPool,
+): Promise<EtcdClient> {
+  const { socketFor, debug } = currentTransport();
+  const sockets = new Map<string, string>();
+  await mapConcurrent(members, async (member) => {
+    const socket = await socketFor(member.host, member.clientPort);
+    if (socket !== undefined) sockets.set(clientUrl(member), socket);
+  });
+  const endpoints = [...new Set(members.map(clientUrl))];
+  return EtcdClient.connectIn(pool, {
+    endpoints,
+    tls,
+    sockets,
+    ...(debug && { onCall: (endpoint, method) => debug(`${endpoint}${method}`) }),
+  });
+}
+
+/**
+ * Connects to the plan's cluster with root's certificate.
+ * @throws WizardError files-refused when root's client kit is missing or incomplete
+ */
+export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
+  return connectAs(rootUserAndRole, plan, dir).catch(async (cause: Error) => {
+    const hint = (await ownerHint(dir)) ?? `${command('apply')} creates missing files; move unreadable ones away first`;
+    throw new WizardError('files-refused', `root's client kit can't be used: ${cause.message}`, { cause, hint });
+  });
+}
+
+/** Runs `work` with a root client for the plan's cluster. @throws like `connectAsRoot`, and what `work` throws */
+export async function withRootClient<Result>(
+  plan: Plan,
+  dir: string,
+  work: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  const client = await connectAsRoot(plan, dir);
+  return work(client).finally(() => client.close());
+}
+
+/** The advice before auth is enabled. */
+export const missingApiServerUserHint = `add user ${apiServerUser} with the role root (the common name of the API server's certificate; with k3s it is etcd-client): Kubernetes stops working otherwise`;
+
+/** Whether an API server of Kubernetes keeps its objects in this store. */
+export async function servesKubernetes(client: EtcdClient, signal: AbortSignal): Promise<boolean> {
+  const range = { key: Buffer.from('/registry/'), end: Buffer.from('/registry0'), limit: 1, keysOnly: true };
+  const { kvs } = await client.range({ ...range, serializable: true }, { signal });
+  return kvs.length > 0;
+}

@@ -1,0 +1,194 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { ClusterError, type ClusterErrorCode, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
+import { WizardError } from '../errors/errors.js';
+import { successfulResults } from '../util/concurrent.js';
+import type { Member } from '../plan/plan.js';
+import { peerUrl, quorumSize } from '../plan/plan.js';
+import { responseTimeoutMs } from './health.js';
+
+/** The cluster's member at this address, also if it never started. */
+export const findMemberInfo = (members: readonly MemberInfo[], member: Member): MemberInfo | undefined =>
+  members.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)));
+
+/** The endpoint of the leader; undefined if there is none. */
+export async function findLeader(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
+  const asked = client.endpoints.map(async (endpoint) => {
+    const { leader, header } = await client.status(endpoint, { signal, timeoutMs: responseTimeoutMs });
+    return leader === header.memberId ? endpoint : undefined;
+  });
+  return (await successfulResults(asked, signal)).find((endpoint) => endpoint !== undefined);
+}
+
+/**
+ * Checks that the remaining members have a quorum without one of them.
+ * @throws WizardError `unhealthy` if not
+ */
+export async function checkQuorumWithout(
+  client: EtcdClient,
+  members: readonly MemberInfo[],
+  { id, learner }: MemberInfo,
+  { signal, startCommand }: { readonly signal: AbortSignal; readonly startCommand: string },
+): Promise<void> {
+  const rest = members.filter((each) => !each.learner && each.id !== id);
+  if (rest.length === 0)
+    throw new WizardError('unhealthy', "can't remove the last voter", { hint: 'add another member first' });
+  if (learner) return;
+  const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs: responseTimeoutMs }));
+  const responding = (await successfulResults(asked, signal)).map(({ header }) => header.memberId);
+  const healthy = rest.filter((each) => responding.includes(each.id)).length;
+  const needed = quorumSize(rest.length);
+  if (healthy >= needed) return;
+  const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
+  throw new WizardError('unhealthy', what, {
+    hint: [
+      {
+        text: `start the stopped members with ${startCommand}, then run the same command again; if they are lost`,
+        command: ['recover'],
+      },
+    ],
+  });
+}
+
+/** Members refuse changes for five seconds after they connect, and an election takes a moment. */
+const timeoutMs = 30_000;
+const pauseMs = 500;
+
+/** Errors that a retry may overcome. */
+const temporary: ReadonlySet<ClusterErrorCode> = new Set([
+  ...(['unhealthy', 'timeout', 'no-leader', 'leader-changed', 'connection-failed'] as const),
+  ...(['timeout-leader-failure', 'timeout-connection-lost', 'stopped'] as const),
+]);
+
+export interface RetryOptions {
+  readonly signal: AbortSignal;
+  readonly progress: (text: string) => void;
+}
+
+/**
+ * Makes a change to the cluster, with retries for up to 30 s. Checks `isDone` before each attempt, because a request that timed out may
+ * have succeeded.
+ * @throws ClusterError
+ */
+export async function retryUntil(
+  isDone: () => Promise<boolean>,
+  change: () => Promise<unknown>,
+  { signal, progress }: RetryOptions,
+): Promise<void> {
+  const deadline = Date.now() + timeoutMs;
+  let wasReached = false;
+  for (;;) {
+    try {
+      if (await isDone()) return;
+      wasReached = true;
+      await change();
+      return;
+    } catch (error) {
+      const isTemporary = error instanceof ClusterError && temporary.has(error.code) && !signal.aborted;
+      // A cluster that never answered is stopped.
+      const isStopped = !wasReached && error instanceof ClusterError && error.code === 'connection-failed';
+      if (!isTemporary || isStopped || Date.now() > deadline) throw error;
+      progress(`waiting: ${error.message}`);
+      await delay(pauseMs, undefined, { signal });
+    }
+  }
+}
+
+/** Updates the members' peer URLs in the cluster. @throws ClusterError */
+export async function updatePeerUrls(
+  client: EtcdClient,
+  members: readonly Member[],
+  options: RetryOptions,
+): Promise<void> {
+  const { signal, progress } = options;
+  const urls = new Map(members.map((member) => [member.name, peerUrl(member)]));
+  const outdated = async () =>
+    (await client.memberList({ signal })).flatMap(({ id, name, peerUrls }) => {
+      const url = urls.get(name);
+      return url === undefined || peerUrls.includes(url) ? [] : [{ id, name, url }];
+    });
+  const update = async (): Promise<void> => {
+    for (const { id, name, url } of await outdated()) {
+      progress(`updating the peer URL of ${name} to ${url}`);
+      await client.memberUpdate(id, [url], { signal });
+    }
+  };
+  await retryUntil(async () => (await outdated()).length === 0, update, options);
+}
+
+/**
+ * Whether the member was added to the cluster and never ran. Initial members may have voted before the others know
+ * their names.
+ */
+export function isJoining(live: readonly MemberInfo[], member: Member): boolean {
+  const found = findMemberInfo(live, member);
+  return found?.name === '' && found.learner;
+}
+
+const promotionTimeoutMs = 120_000;
+const promotionPollMs = 200;
+
+/** Promotes a learner to a voter if it is up to date. @returns whether it is a voter now @throws WizardError `unhealthy` · ClusterError */
+export async function tryPromote(client: EtcdClient, member: Member, signal: AbortSignal): Promise<boolean> {
+  try {
+    const live = findMemberInfo(await client.memberList({ signal }), member);
+    if (live === undefined) throw new WizardError('unhealthy', `${member.name} is no longer a member of the cluster`);
+    if (!live.learner) return true;
+    const leader = await findLeader(client, signal);
+    if (leader !== undefined) await client.memberPromote(leader, live.id, { signal });
+    return leader !== undefined;
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    if (error.code === 'not-learner') return true;
+    if (['learner-not-ready', 'unhealthy', 'timeout', 'no-leader', 'not-leader'].includes(error.code)) return false;
+    throw error;
+  }
+}
+
+/** Waits until a learner has copied the data, and promotes it. @throws like `tryPromote` */
+export async function promoteLearner(
+  client: EtcdClient,
+  member: Member,
+  { signal, progress }: RetryOptions,
+): Promise<void> {
+  const deadline = performance.now() + promotionTimeoutMs;
+  while (!(await tryPromote(client, member, signal))) {
+    if (performance.now() > deadline) {
+      const what = `${member.name} is not up to date after ${promotionTimeoutMs / 1000} s`;
+      throw new WizardError('unhealthy', what, { hint: 'check its log, then run the same command again' });
+    }
+    progress(`${member.name} is copying the data`);
+    await delay(promotionPollMs, undefined, { signal });
+  }
+}
+
+/** Does nothing if the cluster has a member at that address. @throws ClusterError */
+export function addLearner(client: EtcdClient, member: Member, options: RetryOptions): Promise<void> {
+  const { signal, progress } = options;
+  progress(`adding ${member.name} as a learner`);
+  return retryUntil(
+    async () => findMemberInfo(await client.memberList({ signal }), member) !== undefined,
+    () => client.memberAdd([peerUrl(member)], true, { signal }),
+    options,
+  );
+}
+
+/** The value of --initial-cluster with which a member can join. @param live may not list it yet */
+export function initialClusterFor(member: Member, live: readonly MemberInfo[]): string {
+  const others = live.filter((entry) => entry !== findMemberInfo(live, member));
+  const entries = others.flatMap(({ id, name, peerUrls }) =>
+    peerUrls.map((url) => `${name || formatHexId(id)}=${url}`),
+  );
+  return [...entries, `${member.name}=${peerUrl(member)}`].join(',');
+}
+
+export function removeLearners(client: EtcdClient, urls: readonly string[], options: RetryOptions): Promise<void> {
+  const { signal } = options;
+  const find = async () =>
+    (await client.memberList({ signal })).filter(
+      ({ learner, peerUrls }) => learner && peerUrls.some((url) => urls.includes(url)),
+    );
+  const remove = async (): Promise<void> => {
+    for (const { id } of await find()) await client.memberRemove(id, { signal });
+  };
+  return retryUntil(async () => (await find()).length === 0, remove, options);
+}

@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import * as z from 'zod';
+import { withTimeout } from '#cluster';
+import { readTextIfPresent } from '#pki';
+import { clientUrl, type Plan } from '../plan/plan.js';
+import { parseJson } from '../util/input.js';
+import { adminFiles } from '../workspace/admin-files.js';
+import { responseTimeoutMs } from './health.js';
+import { fetchPage, type TlsCredentials } from './pages.js';
+
+const versionPageSchema = z.object({ quorate: z.string().regex(/^[\w.+-]{1,40}$/) });
+
+/** Root's certificate and the CA, for HTTP requests to members. */
+export async function rootTls(dir: string): Promise<TlsCredentials> {
+  const files = await adminFiles(dir);
+  const read = async (path = ''): Promise<string> => (path && (await readTextIfPresent(join(dir, path)))) ?? '';
+  return { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
+}
+
+/** The versions of Quorate that members run, by name. Members that run etcd or do not respond are left out. */
+export async function quorateVersions(
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const tls = await rootTls(dir);
+  const found = plan.members.map(async (member) => {
+    const url = `${clientUrl(member)}/version`;
+    const page = await withTimeout(responseTimeoutMs, signal, (timeout) => fetchPage(url, tls, timeout)).catch(
+      () => undefined,
+    );
+    const version = parseJson(versionPageSchema, page?.body ?? '')?.quorate;
+    return version === undefined ? [] : [[member.name, version] as const];
+  });
+  return new Map((await Promise.all(found)).flat());
+}

@@ -1,0 +1,109 @@
+// Runs the checks that the wizard's questions depend on, and shows their progress.
+
+import { engineFor } from '../engine/engines.js';
+import { readLocalEtcd } from '../engine/etcd-tools.js';
+import { defaultEtcdVersion } from '../engine/etcd-versions.js';
+import { WizardError } from '../errors/errors.js';
+import type { ReleaseOptions } from '../packaging/release.js';
+import type { Plan } from '../plan/plan.js';
+import { publicAddress } from '../plan/server-addresses.js';
+import { parseServerList } from '../plan/server-list.js';
+import { unusableHostsError } from '../runtime/ssh/connect.js';
+import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
+import { type ServerFacts, surveyServers } from '../runtime/ssh/survey.js';
+import { openWorkspace } from '../workspace.js';
+import { ignoreTypeAhead } from '../cli/prompts/ask.js';
+import { runsLocally } from '../cli/prompts/offers.js';
+import type { SetupChecks } from '../cli/prompts/machine-facts.js';
+import type { Context } from '../cli/command.js';
+import { checkOwnCa } from './own-ca.js';
+
+async function survey(context: Context, servers: string): Promise<readonly ServerFacts[] | WizardError> {
+  const { terminal } = context;
+  const list = parseServerList(servers);
+  terminal.say(terminal.paint('dim', `logging in to ${list.servers.map(({ host }) => host).join(', ')}…`));
+  const results = await surveyServers(list, context);
+  ignoreTypeAhead();
+  const facts = results.flatMap((result) => (result instanceof WizardError ? [] : [result]));
+  const width = Math.max(...facts.map(({ destination }) => destination.length));
+  for (const server of facts) {
+    const { destination, description, address, sshHost } = server;
+    const where =
+      address === sshHost ? '' : `; ${publicAddress(server) === undefined ? '' : 'private '}address ${address}`;
+    terminal.say(`  ${terminal.paint('green', 'ok')}  ${destination.padEnd(width)}  ${description}${where}`);
+  }
+  const failures = results.filter((result) => result instanceof WizardError);
+  return failures.length === 0 ? facts : unusableHostsError(failures);
+}
+
+/** The etcd that has to be installed for members on this machine, if any. */
+export async function missingLocalEtcd(
+  plan: Plan,
+  { etcd = defaultEtcdVersion }: ReleaseOptions,
+): Promise<string | undefined> {
+  if (!runsLocally(plan)) return undefined;
+  try {
+    await engineFor(plan).executable();
+    return undefined;
+  } catch (error) {
+    if (error instanceof WizardError && error.code === 'engine-missing') return etcd;
+    throw error;
+  }
+}
+
+async function canBuildImage(): Promise<boolean> {
+  const { findImageObstacle } = await import('../packaging/image.js');
+  return findImageObstacle() === undefined;
+}
+
+async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
+  const { terminal } = context;
+  const etcd = await missingLocalEtcd(plan, release);
+  if (etcd !== undefined) await readLocalEtcd(etcd, context);
+  if (runsLocally(plan)) return;
+  terminal.progress('running the preflight checks');
+  ignoreTypeAhead();
+  await (await import('../operations/deploy/hosts.js')).checkNewHosts(openWorkspace(context, plan), release);
+}
+
+function asFailure(error: unknown): WizardError {
+  if (error instanceof WizardError && error.code !== 'cancelled') return error;
+  throw error;
+}
+
+export function createSetupChecks(context: Context): SetupChecks {
+  const results = new Map<string, unknown>();
+  async function once<Result>(inputs: readonly unknown[], check: () => Promise<Result>): Promise<Result> {
+    const key = JSON.stringify(inputs);
+    if (!results.has(key)) {
+      // A login may have timed out while the user was thinking.
+      currentSshPool()?.reset();
+      results.set(key, await check().finally(() => context.terminal.endProgress()));
+    }
+    return results.get(key) as Result;
+  }
+  let hasPassed = false;
+  /** Later answers, such as the cluster's name, repeat the checks. A success is shown again only after a failure. */
+  async function showPreflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined> {
+    const { terminal } = context;
+    const failure = await preflight(context, plan, release).catch(asFailure);
+    const passes = failure === undefined && !runsLocally(plan);
+    if (passes && !hasPassed)
+      terminal.say(`  ${terminal.paint('green', 'ok')}  preflight: programs, clock, disk space, ports and network`);
+    hasPassed = passes;
+    return failure;
+  }
+  return {
+    survey: (servers) => once(['survey', servers], () => survey(context, servers)),
+    preflight: (plan, release) =>
+      once(['preflight', plan.cluster, plan.members, release], () => showPreflight(plan, release)),
+    ownCa: (files, plan) =>
+      once(['ca', files, plan.cluster, plan.members, plan.access], () =>
+        checkOwnCa(context, files, plan).catch(asFailure),
+      ),
+    canBuildImage: () => once(['image'], canBuildImage),
+    forgetFailures() {
+      for (const [key, result] of results) if (result instanceof WizardError) results.delete(key);
+    },
+  };
+}

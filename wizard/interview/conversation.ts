@@ -1,0 +1,227 @@
+// Asks the wizard's questions, shows the summary, and lets the user change any answer.
+
+import { needsCaImport } from '../artifacts/missing-ca.js';
+import type { ExitCode } from '../errors/errors.js';
+import { withRootClient } from '../client/client.js';
+import { confirm } from '../cli/prompts/ask.js';
+import { firstUserTask } from './questions/other-setups.js';
+import { backAnswer } from '../cli/prompts/question.js';
+import type { Context } from '../cli/command.js';
+import { readPlan } from '../cli/commands/plan-file.js';
+import { attempt, runUntilDone } from './run-task.js';
+import { dayMs } from '#pki';
+import type { SuppliedCa } from '../certificates/ca.js';
+import type { ExitCode } from '../errors/errors.js';
+import { WizardError } from '../errors/errors.js';
+import type { Finding } from '../errors/finding.js';
+import { usageError } from '../errors/usage.js';
+import type { ReleaseOptions } from '../packaging/release.js';
+import type { Plan } from '../plan/plan.js';
+import { probePort } from '../runtime/ports.js';
+import { escapeInvisible, quoteValue } from '../util/format.js';
+import { passphraseVariable } from '../cli/given-secrets.js';
+import type { Fact } from '../cli/layout.js';
+import { chosenPasswords, planFromAnswers, releaseFromAnswers, uncheckedId } from './questions/answers.js';
+import { prompter } from '../cli/prompts/ask.js';
+import { chosenCa } from './questions/ca-questions.js';
+import { imageObstacle } from './questions/check-questions.js';
+import { Interview, type InterviewState } from './questions/interview.js';
+import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
+import { gatherMachineFacts } from '../cli/prompts/machine-facts.js';
+import { otherSetups } from './questions/other-setups.js';
+import { findingText } from '../cli/prompts/screen-reader.js';
+import { type Answer, backAnswer, type Prompter, type Question } from '../cli/prompts/question.js';
+import { serverFacts } from './questions/server-questions.js';
+import { summarizePlan } from './questions/summary.js';
+import { createChoiceQuestion } from '../cli/prompts/question.js';
+import { nextUserId } from './questions/user-questions.js';
+import { reportError } from '../cli/report.js';
+import type { Context } from '../cli/command.js';
+import type { Options } from '../cli/catalogue/options.js';
+import { createSetupChecks } from './checks.js';
+import { answersFromOptions } from './given-answers.js';
+import { runUntilDone } from './run-task.js';
+
+export interface Setup {
+  readonly plan: Plan;
+  /** Typed passwords, by user. */
+  readonly passwords: ReadonlyMap<string, string>;
+  readonly release: ReleaseOptions;
+  readonly encryptsCa: boolean;
+  /** Undefined if Quorate creates the CA. */
+  readonly ca: SuppliedCa | undefined;
+  /** False if only the files are written. */
+  readonly starts: boolean;
+}
+
+
+// The wizard's steps from an adopted cluster to a new user's kit.
+
+
+/** @param adopted the exit code of `adopt` */
+async function continueAfterAdoption(context: Context, adopted: ExitCode): Promise<ExitCode> {
+  const { dir, signal } = context;
+  const plan = await readPlan(context);
+  if (await needsCaImport(plan, dir)) return adopted;
+  const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal }));
+  if (!enabled && (await confirm('Roles have no effect until auth is enabled. Review the existing clients for that?')))
+    await attempt(context, () => context.run(['bootstrap']));
+  if (!(await confirm('Give a new user access?'))) return adopted;
+  const code = await runUntilDone(context, firstUserTask(await readPlan(context)));
+  return code === backAnswer ? adopted : code;
+}
+
+/** Why a question's default, which may come from the command line, is no valid answer. */
+async function checkDefault(question: Question): Promise<Finding | undefined> {
+  if (question.kind === 'text') return question.check(question.default);
+  if (question.kind !== 'choice' || question.choices.some(({ value }) => value === question.default)) return undefined;
+  return {
+    what: `${quoteValue(question.default)} is not one of ${question.choices.map(({ value }) => value).join(', ')}`,
+  };
+}
+
+function withFilesOnlyHint(failure: WizardError): WizardError {
+  const { code, message, details, hint } = failure;
+  if (code !== 'host-failed') return failure;
+  const alternative = 'to write the files without logging in, add --files-only';
+  return new WizardError(code, message, {
+    ...details,
+    cause: failure,
+    hint: hint === undefined ? alternative : `${hint}\n${alternative}`,
+  });
+}
+
+const acceptDefaults: Prompter = {
+  async ask(question) {
+    if (question.kind === 'choice' && question.failure !== undefined) throw withFilesOnlyHint(question.failure);
+    const finding = await checkDefault(question);
+    if (finding !== undefined) throw usageError(finding.what, finding.hint);
+    return question.default;
+  },
+};
+
+const askUser = ({ terminal }: Context): Prompter => ({
+  async ask(question, mayGoBack) {
+    if (question.kind === 'choice' && question.failure !== undefined) reportError(terminal, question.failure);
+    const finding = question.default === '' ? undefined : await checkDefault(question);
+    if (finding !== undefined) terminal.warn(finding.what);
+    if (question.explanation !== undefined) terminal.say(question.explanation);
+    return prompter.ask(question, mayGoBack);
+  },
+});
+
+function shown(question: Question, answer: Answer | undefined): string {
+  if (question.kind === 'secret') return answer === '' ? 'generated' : 'as typed';
+  if (question.kind === 'yes-no') return answer === true ? 'yes' : 'no';
+  if (question.kind === 'text') return String(answer);
+  return question.choices.find(({ value }) => value === answer)?.label ?? String(answer);
+}
+
+/** @returns the id of the question; undefined to go back */
+async function chooseAnswer({ answered, answers }: InterviewState): Promise<string | undefined> {
+  const choices = answered.map((question) => {
+    const label = `${question.message}${/[?:]$/.test(question.message) ? '' : ':'} ${shown(question, answers[question.id])}`;
+    return [question.id, label, ''] as const;
+  });
+  const id = await prompter.ask(createChoiceQuestion('answer', 'Which answer do you want to change?', choices), true);
+  return typeof id === 'string' ? id : undefined;
+}
+
+function reviewQuestion({ plan, starts }: Setup): Question {
+  const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
+  const later = runsLocally(plan) ? 'Only write the files' : 'Install later';
+  const files = [
+    'files',
+    starts ? later : 'Write the files',
+    'the plan, certificates and settings; nothing is started',
+  ] as const;
+  return createChoiceQuestion('review', starts ? `${verb} it now?` : 'Write it now?', [
+    starts ? ['start', verb, `writes the files, and ${how}`] : files,
+    ['users', 'Add users and roles', 'each user gets a client kit; you can also add or invite users later'],
+    ['change', 'Change something', 'such as the name, the engine, addresses, or your own CA'],
+    ...(starts ? [files] : []),
+    ['quit', 'Quit', 'nothing is written'],
+  ]);
+}
+
+const caFacts = ({ ca }: Setup): readonly Fact[] =>
+  ca === undefined ? [] : [['CA', `${escapeInvisible(ca.certificates[0].commonName)}, imported with its key`]];
+
+function validityFacts({ plan, ca }: Setup, now: Date): readonly Fact[] {
+  const { longLived, caDays } = plan.pki;
+  if (longLived === undefined) return [];
+  if (!longLived) return [['Validity', 'one year; certificates have to be renewed']];
+  const ends = [+now + caDays * dayMs, ...(ca?.certificates.map(({ notAfter }) => +notAfter) ?? [])];
+  const day = new Date(Math.min(...ends)).toISOString().slice(0, 10);
+  return [['Validity', `until ${day} for members and the application; people: a year`]];
+}
+
+/**
+ * @param asks false to accept all defaults
+ * @returns an exit code if the user wanted no new cluster, and another command has run instead
+ * @throws WizardError `cancelled`; without `asks` also `usage`, and the errors of the checks
+ */
+export async function interviewForSetup(
+  context: Context,
+  given: Options<'init'>,
+  asks: boolean,
+): Promise<Setup | ExitCode> {
+  const { terminal, dir, now } = context;
+  const checks = createSetupChecks(context);
+  const hasPassphrase = given.caPassphraseFd !== undefined || Boolean(context.environment[passphraseVariable]);
+  const interview = new Interview(
+    asks ? askUser(context) : acceptDefaults,
+    {
+      probe: probePort,
+      observed: await gatherMachineFacts(),
+      checks,
+      knowsName: given.name !== undefined || !asks,
+    },
+    { ...answersFromOptions(given), ...(hasPassphrase && { encryptCa: true }) },
+  );
+  if (asks)
+    terminal.say(
+      `Enter accepts the default, ${terminal.plain ? '<' : 'Esc'} goes back, Ctrl-C quits.\nNothing is changed before you confirm.`,
+    );
+  for (;;) {
+    const state = await interview.finish();
+    const { answers } = state;
+    const other = otherSetups.find(({ id }) => id === answers.run);
+    if (other !== undefined) {
+      const code = await runUntilDone(context, other);
+      if (code !== backAnswer) return other.id === 'adopt' ? continueAfterAdoption(context, code) : code;
+      interview.reopen('run');
+      continue;
+    }
+    const { plan, warnings } = planFromAnswers(answers, await serverFacts(answers, checks));
+    const wereServersChecked = answers[uncheckedId(answers)] === undefined;
+    const setup: Setup = {
+      plan,
+      passwords: chosenPasswords(answers),
+      release: releaseFromAnswers(answers),
+      encryptsCa: answers.encryptCa === true,
+      starts: runsLocally(plan) || (canDeployOverSsh(plan) && wereServersChecked),
+      ca: await chosenCa(answers, checks),
+    };
+    for (const option of ['etcd', 'node'] as const)
+      if (given[option] !== undefined && answers[option] === undefined && runsLocally(plan))
+        terminal.warn(`--${option} has no effect: members on this machine use the programs that it has`);
+    const imageWarning = answers.engine === 'included' ? await imageObstacle(answers, checks) : undefined;
+    if (imageWarning !== undefined) terminal.warn(imageWarning);
+    if (given.dryRun === true) return setup;
+    terminal.facts([...summarizePlan(plan), ...validityFacts(setup, now()), ...caFacts(setup), ['Folder', dir]]);
+    for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
+    const decision = asks ? await review(interview, state, setup) : setup;
+    if (decision !== undefined) return decision;
+  }
+}
+
+/** @returns undefined if the interview goes on */
+async function review(interview: Interview, state: InterviewState, setup: Setup): Promise<Setup | undefined> {
+  const choice = await prompter.ask(reviewQuestion(setup), true);
+  if (choice === 'start' || choice === 'files') return { ...setup, starts: choice === 'start' };
+  if (choice === 'quit') throw new WizardError('cancelled', 'cancelled');
+  const id = choice === 'users' ? nextUserId(state.answers) : await chooseAnswer(state);
+  if (id !== undefined) interview.reopen(id);
+  return undefined;
+}

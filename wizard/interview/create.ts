@@ -1,0 +1,69 @@
+// Writes the plan of `quorate init`, and the files that follow from it.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { publicMode, writeNewFile } from '#pki';
+import { computePendingSteps } from '../artifacts/apply.js';
+import { fitPlanToCa } from '../certificates/ca.js';
+import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { applyWholePlan } from '../operations/apply/scoped/files.js';
+import type { Plan } from '../plan/plan.js';
+import { printNewPlan, printPlan } from '../plan/print.js';
+import { planFile } from '../workspace/layout.js';
+import { withLock } from '../workspace/lock.js';
+import { openWorkspace } from '../workspace.js';
+import { warnIfNodeOutdated } from '../cli/node-release.js';
+import { formatApplySteps } from '../cli/commands/apply.js';
+import type { Context } from '../cli/command.js';
+import { revocationPrompt } from '../cli/commands/confirm.js';
+import { findPlan } from '../cli/commands/plan-file.js';
+
+/** @param answers what it differs from */
+export function planDiffers(dir: string, answers: string): WizardError {
+  const path = join(dir, planFile);
+  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}`;
+  return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
+}
+
+export const nothingWritten = (): WizardError =>
+  new WizardError('cancelled', 'cancelled: nothing was written', { hint: `${command('init')} asks again` });
+
+/** `--dry-run` */
+export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {
+  terminal.result(printPlan(plan).trimEnd());
+  for (const line of formatApplySteps(await computePendingSteps(plan, dir, now()))) terminal.say(line);
+  return exitCodes.done;
+}
+
+interface FolderOptions {
+  /** False if DIR had this plan already. */
+  readonly isNew: boolean;
+  readonly asks: boolean;
+  readonly passwords?: ReadonlyMap<string, string>;
+}
+
+/** An existing plan is never overwritten. @returns the plan in DIR */
+export async function writeFolder(
+  context: Context,
+  chosen: Plan,
+  { isNew, asks, passwords = new Map() }: FolderOptions,
+): Promise<Plan> {
+  const { terminal, dir, signal, now } = context;
+  if (isNew) warnIfNodeOutdated(terminal, now());
+  if (isNew) await openWorkspace(context, chosen).runtime.driver.requireNoOtherInstallation?.(dir);
+  const plan = await withLock(dir, { command: 'init', signal }, async () => {
+    // Another command may have written or changed the plan since this one looked for it.
+    const found = await findPlan(context);
+    const fitted = await fitPlanToCa(dir, chosen);
+    if (found === undefined) await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
+    else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
+    await applyWholePlan(openWorkspace(context, found ?? fitted), {
+      passwords,
+      reviewRevocations: revocationPrompt(context, { yes: !asks }),
+    });
+    return found ?? fitted;
+  });
+  terminal.done(isNew ? `created ${dir}` : `${dir} is up to date`);
+  return plan;
+}

@@ -1,0 +1,108 @@
+// `quorate init` with a plan that needs no questions: that of --answers, of DIR, or the default one.
+
+import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
+import { WizardError } from '../errors/errors.js';
+import { type ParsedPlan, parsePlanText } from '../plan/parse.js';
+import { readAtMost } from '../util/input.js';
+import { readDirKeyType } from '../workspace/key-type.js';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { computePendingSteps, stepSummary } from '../artifacts/apply.js';
+import { fitPlanToCa } from '../certificates/ca.js';
+import { type ExitCode, exitCodes } from '../errors/errors.js';
+import { createsAuthority } from '../operations/plan-files.js';
+import { startLocalCluster } from '../operations/apply/scoped/up.js';
+import { printPendingAccess } from '../operations/credentials/pending-access.js';
+import { defaultPlan, type Plan } from '../plan/plan.js';
+import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
+import { pluralize } from '../util/format.js';
+import { planFile } from '../workspace/layout.js';
+import { confirm } from '../cli/prompts/ask.js';
+import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
+import { summarizePlan } from './questions/summary.js';
+import { printPlanFinding } from '../cli/report.js';
+import type { Context } from '../cli/command.js';
+import { exampleCommandLines, suggestUpkeep } from '../cli/commands/next-lines.js';
+import type { Options } from '../cli/catalogue/options.js';
+import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
+import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
+
+
+const stdin = '-';
+
+async function readStdin(): Promise<string> {
+  const tooLarge = (): Error => new Error(`stdin is too large: at most ${textSizeMax} bytes are read`);
+  return decodeText(await readAtMost(process.stdin, textSizeMax, tooLarge), 'stdin');
+}
+
+/** Reads the plan of `--answers`. @throws WizardError `plan-refused`, `files-refused` */
+async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
+  const text = await (file === stdin ? readStdin() : readText(file)).catch((cause: PkiError) => {
+    const { message, hint = 'check the path' } = cause;
+    throw new WizardError('files-refused', `the answers can't be read: ${message}`, { hint, cause });
+  });
+  return parsePlanText(text, file === stdin ? 'stdin' : file, await readDirKeyType(dir));
+}
+
+/** Only the default plan moves to free ports. Those of an existing cluster may be in use by its own members. */
+async function choosePlan(
+  { terminal, dir }: Context,
+  file: string | undefined,
+  existing: Plan | undefined,
+): Promise<Plan> {
+  if (file === undefined) {
+    if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
+    return existing ?? withFreePorts(defaultPlan, probePort, terminal.say);
+  }
+  const { plan: answered, warnings } = await readAnswersFile(file, dir);
+  const plan = await fitPlanToCa(dir, answered);
+  for (const warning of warnings) printPlanFinding(terminal, warning);
+  if (existing !== undefined && !isDeepStrictEqual(plan, existing))
+    throw planDiffers(dir, file === '-' ? 'the answers on stdin' : file);
+  if (existing === undefined && runsLocally(plan)) await checkPorts(plan.members);
+  return plan;
+}
+
+/** @throws WizardError `cancelled` */
+async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promise<void> {
+  const { terminal, dir, now, passphrases } = context;
+  const steps = await computePendingSteps(plan, dir, now());
+  if (steps.length === 0) return;
+  if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await passphrases.forNew();
+  if (!isNew) terminal.say(stepSummary(steps));
+  const start = runsLocally(plan) ? ' and start it' : '';
+  if (!(await confirm(`${isNew ? 'Create it in' : 'Apply this to'} ${dir}${start}?`))) throw nothingWritten();
+}
+
+/** Scripts get the example commands on stdout, whatever the plan's application is. */
+async function startForScript(context: Context, plan: Plan): Promise<void> {
+  const started = await startLocalCluster(plan, context);
+  context.say('try it:');
+  context.terminal.snippet(await exampleCommandLines(plan, context));
+  await suggestUpkeep(context, plan, started);
+}
+
+export async function initFromPlan(
+  context: Context,
+  given: Options<'init'>,
+  existing: Plan | undefined,
+  asks: boolean,
+): Promise<ExitCode> {
+  const { terminal, passphrases } = context;
+  const isNew = existing === undefined;
+  const chosen = await choosePlan(context, given.answers, existing);
+  if (given.dryRun === true) return previewFolder(context, chosen);
+  if (isNew) terminal.facts(summarizePlan(chosen));
+  if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
+  if (asks) await confirmPlan(context, chosen, isNew);
+  const plan = await writeFolder(context, chosen, { isNew, asks });
+  if (runsLocally(plan)) {
+    await (terminal.isOnScreen ? startOnThisMachine : startForScript)(context, plan);
+    return exitCodes.done;
+  }
+  if (!isNew) await printPendingAccess(context, plan);
+  const question = `Install on ${pluralize(plan.members.length, 'host')} now, as root, and schedule renewal?`;
+  if (asks && canDeployOverSsh(plan) && (await confirm(question))) return installOnServers(context, plan, [], asks);
+  printInstallInstructions(context, plan);
+  return exitCodes.done;
+}

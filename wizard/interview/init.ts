@@ -1,0 +1,40 @@
+import type { ExitCode, WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { usageError } from '../errors/usage.js';
+import type { Plan } from '../plan/plan.js';
+import type { Context } from '../cli/command.js';
+import type { Options } from '../cli/catalogue/options.js';
+import { findPlan } from '../cli/commands/plan-file.js';
+import { answersFromOptions, refuseMixtures } from './given-answers.js';
+
+/** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
+function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
+  const what =
+    existing === undefined ? 'accepts the defaults: three members on this machine' : `applies the plan in ${dir}`;
+  return usageError(
+    'there is no terminal to ask on, so nothing was changed',
+    hasAnswers ? 'add --yes' : `${command('init --yes')} ${what}`,
+  );
+}
+
+/** `quorate init`, and `quorate` alone. */
+export async function initCommand(context: Context, given: Options<'init'>): Promise<ExitCode> {
+  const { interactive } = context.terminal;
+  const { answers: file, yes = false, dryRun = false } = given;
+  const hasAnswers = Object.keys(answersFromOptions(given)).length > 0;
+  if (hasAnswers && file !== undefined)
+    throw usageError('--answers excludes hosts and other answers', 'put them in the file');
+  const asks = interactive && !yes;
+  refuseMixtures(given, asks);
+  const existing = await findPlan(context);
+  const writesNewFiles = given.filesOnly === true && existing === undefined;
+  if (!interactive && !yes && !dryRun && !writesNewFiles && file === undefined)
+    throw unattended(context, existing, hasAnswers);
+  const isGuided = asks && file === undefined;
+  if (existing === undefined && (hasAnswers || isGuided))
+    return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
+  if (existing !== undefined && hasAnswers)
+    return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
+  if (isGuided && !dryRun) return (await import('./menu.js')).runMenu(context);
+  return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
+}

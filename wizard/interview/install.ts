@@ -1,0 +1,110 @@
+// The wizard's last steps: starts the cluster, schedules renewal if it needs any, and says how to go on.
+
+import { basename, dirname } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
+import type { Finding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
+import { firstExpiryDay, scheduleRenewal } from '../operations/timer/renewal.js';
+import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../operations/timer/timer.js';
+import type { ReleaseOptions } from '../packaging/release.js';
+import { hasHostUpkeep, type Plan, serviceName } from '../plan/plan.js';
+import { isLongLived } from '../plan/validity.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { withRootClient } from '../client/client.js';
+import { confirm } from '../cli/prompts/ask.js';
+import type { Context } from '../cli/command.js';
+import { suggestUpkeep } from '../cli/commands/next-lines.js';
+import { releaseWords } from '../cli/catalogue/options.js';
+import { printConnectionSettings } from './connection-settings.js';
+import { attempt } from './run-task.js';
+
+export function printInstallInstructions({ terminal, dir }: Context, plan: Plan, release: ReleaseOptions = {}): void {
+  const { intro, lines } = runtimeFor(plan).texts.firstStart(dir, releaseWords(release));
+  terminal.say(intro);
+  terminal.snippet(lines.map((line) => terminal.typed(line)));
+}
+
+const suggestInvitation = ({ terminal }: Context): void => terminal.next('invite a colleague', command('invite NAME'));
+
+export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
+  const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
+  const started = await startLocalCluster(plan, context);
+  await printConnectionSettings(context, plan);
+  suggestInvitation(context);
+  await suggestUpkeep(context, plan, started);
+  context.terminal.next('stop it', command('down'));
+}
+
+/** Claims automatic renewal only after the timer has run. */
+export async function setUpRenewal(context: Context, plan: Plan): Promise<void> {
+  const { terminal, dir, signal } = context;
+  terminal.progress('setting up automatic renewal');
+  const obstacles = await scheduleRenewal(plan, context).catch((error: unknown): readonly Finding[] => {
+    if (signal.aborted || !(error instanceof Error)) throw error;
+    return [{ what: error.message, hint: 'fix that error' }];
+  });
+  if (obstacles.length > 0) {
+    const day = await firstExpiryDay(plan, dir);
+    terminal.warn(`certificates are not renewed automatically: ${obstacles.map(({ what }) => what).join('; ')}`);
+    terminal.say(`The first expires on ${day}. To renew them by hand, in the month before: ${command('upkeep')}`);
+    terminal.next(
+      `for automatic renewal, ${obstacles.map(({ hint }) => hint).join('; ')}; then run`,
+      command('upkeep --install'),
+    );
+  } else if (timerStopsAtLogout()) {
+    terminal.warn(
+      `${timerUnitName(plan)} renews certificates only while you are logged in to this machine; they expire on ${await firstExpiryDay(plan, dir)}`,
+    );
+    terminal.next('to keep the timer running', lingerCommand());
+  } else terminal.done(`renewal is automatic while this machine is on: ${timerUnitName(plan)}`);
+}
+
+/** After the first deployment. */
+export async function concludeInstallation(context: Context, plan: Plan): Promise<void> {
+  const { terminal, dir } = context;
+  const { cluster } = plan;
+  const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
+  // An adopted cluster keeps auth disabled.
+  const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
+  terminal.done(`${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
+  if (!isLongLived(plan)) await setUpRenewal(context, plan);
+  else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
+  await printConnectionSettings(context, plan);
+  if (plan.admins === undefined) {
+    const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(
+      quoteShellIfNeeded,
+    );
+    terminal.next(
+      'keep a copy of the folder in a safe place, since it has the only CA key',
+      `(umask 077; tar -czf ~/${archive} -C ${parent} ${folder})`,
+    );
+  }
+  suggestInvitation(context);
+}
+
+/** @param options of `quorate deploy` @param asks whether to offer another attempt after a failure */
+export async function installOnServers(
+  context: Context,
+  plan: Plan,
+  options: readonly string[],
+  asks: boolean,
+): Promise<ExitCode> {
+  const deploy = (): Promise<ExitCode> => context.run(['deploy', ...options]);
+  // The plan does not record the release.
+  const release = options.filter((word) => word !== '--yes').map(quoteShellIfNeeded);
+  const first = release.length === 0 ? '' : `${command('deploy', ...release)} && `;
+  const hint = `your answers are saved; to continue: ${first}${command('init')}`;
+  if (!asks) await deploy();
+  try {
+    while (asks && (await attempt(context, deploy)) === undefined)
+      if (!(await confirm('Try again?')))
+        throw new WizardError('unhealthy', `${plan.cluster.name} is not installed completely`, { hint });
+    await concludeInstallation(context, plan);
+  } catch (error) {
+    const cause = asCancelled(error);
+    if (!(cause instanceof WizardError) || cause.code !== 'cancelled') throw error;
+    throw new WizardError('cancelled', 'cancelled before the installation was complete', { hint, cause });
+  }
+  return exitCodes.done;
+}

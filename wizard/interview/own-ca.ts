@@ -1,0 +1,39 @@
+// The user's own CA, as an answer in the wizard.
+
+import { join } from 'node:path';
+import { authorityPublicKey, authorityState, PkiError, validateAuthorityChain } from '#pki';
+import { importCa, type SuppliedCa } from '../certificates/ca.js';
+import { findPlanConflicts, withNeededPeerDomain } from '../certificates/ca-checks.js';
+import { WizardError } from '../errors/errors.js';
+import type { Plan } from '../plan/plan.js';
+import { pkiFolder } from '../workspace/layout.js';
+import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.js';
+import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
+import type { Context } from '../cli/command.js';
+
+/** Opens the CA, and checks that it can issue the plan's certificates. Changes nothing. @throws WizardError */
+export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): Promise<CheckedCa> {
+  const { dir, now } = context;
+  if ((await authorityState(join(dir, pkiFolder))).state !== 'absent')
+    throw new WizardError('answer-refused', `${dir} has a CA already`, { hint: 'use it, or choose another --dir' });
+  try {
+    const { certificates, key, passphrase } = await readSuppliedCa(context, files.certificate, files);
+    const chain = validateAuthorityChain({ certificates, key: authorityPublicKey(key), now: now() });
+    const conflicts = findPlanConflicts(withNeededPeerDomain(plan, chain), dir, chain);
+    if (conflicts.length > 0)
+      throw new WizardError(
+        'answer-refused',
+        `this CA can't issue the cluster's certificates: ${conflicts.join('; ')}`,
+      );
+    return { certificates, key, isEncrypted: passphrase !== undefined };
+  } catch (error) {
+    if (!(error instanceof PkiError)) throw error;
+    throw new WizardError('answer-refused', error.message, { hint: error.hint, cause: error });
+  }
+}
+
+export async function importChosenCa(context: Context, { certificates, key }: SuppliedCa): Promise<void> {
+  const passphrase = await context.passphrases.forNew();
+  const checks = { plan: undefined, confirmWarnings: async () => {} };
+  for (const note of await importCa(context, { certificates, key, passphrase }, checks)) context.say(`note: ${note}`);
+}

@@ -1,0 +1,130 @@
+import type { Finding } from '../../errors/finding.js';
+import { applicationNames } from '../../plan/applications.js';
+import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
+import { defaultPlan } from '../../plan/plan.js';
+import { findFreePorts, probeMemberPorts } from '../../runtime/ports.js';
+import { quoteValue } from '../../util/format.js';
+import { imageName, version } from '../../version.js';
+import { memberIds, planQuestion } from './answers.js';
+import { caQuestions } from './ca-questions.js';
+import { imageObstacle, preflightQuestions } from './check-questions.js';
+import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.js';
+import type { InterviewEnvironment, MachineFacts } from '../../cli/prompts/machine-facts.js';
+import { otherSetups } from './other-setups.js';
+import { type Answers, assumed, type Question, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
+import { serverQuestions, validityQuestion } from './server-questions.js';
+import { engineLabels } from './summary.js';
+import { createChoiceQuestion } from '../../cli/prompts/question.js';
+import { accessQuestions } from './user-questions.js';
+
+// What the wizard asks, in order. A generator continues only past questions that have an answer, so it can use that answer.
+
+const runQuestion = ({ hasSystemd }: MachineFacts): Question =>
+  createChoiceQuestion('run', 'Where will the cluster run?', [
+    ['local', 'on this machine, to try it', 'all members as your own processes: for a first try, and for development'],
+    ['systemd', 'on servers with systemd', 'one member per server, installed over SSH'],
+    ['static-pod', 'on servers with a kubelet', 'one member per server as a static pod, installed over SSH'],
+    [
+      'service',
+      'on this machine, as a service',
+      `one member that starts at boot; needs sudo and systemd${hasSystemd ? '' : ', which is not running here'}`,
+    ],
+    ['statefulset', 'in a Kubernetes cluster', 'as a StatefulSet: writes manifests for kubectl apply'],
+    ['files', 'on servers, from files that I copy', 'writes systemd units or static pods, and logs in to no server'],
+    ...otherSetups.map(({ id, label, description }) => [id, label, description] as const),
+  ]);
+
+const engineQuestion = createChoiceQuestion('engine', 'Engine', [
+  ['included', engineLabels.included, 'nothing else to install; serves the etcd v3 API'],
+  ['etcd', engineLabels.etcd, 'the original; downloaded where it is missing'],
+]);
+
+const formatQuestion = createChoiceQuestion('format', 'Which files?', [
+  ['systemd', 'systemd units', 'with certificates and settings, in a folder for each server'],
+  ['static-pod', 'static pod manifests', 'with certificates, for servers that have a kubelet'],
+]);
+
+const nameQuestion = (answers: Answers, proposal: string): Question =>
+  planQuestion(answers, 'cluster', 'Cluster name', proposal);
+
+const permanentNameQuestion = (answers: Answers): Question => ({
+  ...nameQuestion(answers, applicationNames.find((name) => name === answers.purpose) ?? 'main'),
+  explanation: "The name can't be changed once the cluster runs.",
+});
+
+const memberCounts = ['1', '3', '5', '7'];
+
+/** A text prompt, because in a menu of numbers `3` could also mean the third line. */
+const count: TextQuestion = {
+  kind: 'text',
+  id: 'count',
+  message: 'How many members (1, 3, 5 or 7)?',
+  default: '3',
+  check: async (value) => {
+    if (memberCounts.includes(value)) return undefined;
+    const hint = '3 members tolerate one failure, 5 tolerate two, and 7 tolerate three';
+    return { what: `${quoteValue(value)} is not 1, 3, 5 or 7`, hint };
+  },
+};
+
+const earlierMembers = (answers: Answers, index: number) =>
+  Array.from({ length: index }, (_, at) => parseMemberLine(textAnswer(answers, `member${at + 1}`), `m${at + 1}`));
+
+/** Proposes free ports. */
+async function localMemberQuestion(
+  answers: Answers,
+  index: number,
+  { probe }: InterviewEnvironment,
+): Promise<TextQuestion> {
+  const name = `m${index + 1}`;
+  const earlier = earlierMembers(answers, index);
+  const host = earlier[0]?.host ?? '127.0.0.1';
+  const taken = new Set(earlier.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
+  const ports = await findFreePorts(index, host, taken, probe);
+  const message = `Member ${index + 1} of ${answers.count}: name and address`;
+  const question = planQuestion(answers, `member${index + 1}`, message, printMemberLine({ name, host, ...ports }));
+  const check = async (value: string): Promise<Finding | undefined> =>
+    (await question.check(value)) ?? probeMemberPorts(parseMemberLine(value, name), probe);
+  return { ...question, check };
+}
+
+async function* localQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
+  yield count;
+  for (const [index, id] of memberIds(answers).entries())
+    if (answers[id] === undefined) yield assumed(await localMemberQuestion(answers, index, environment));
+  yield* preflightQuestions(answers, environment);
+}
+
+/** The members of a StatefulSet get their names and addresses from Kubernetes. */
+function* podQuestions(answers: Answers): Generator<Question> {
+  yield count;
+  yield planQuestion(answers, 'namespace', 'Namespace', defaultKubernetes.namespace);
+  if (answers.engine === 'included')
+    yield planQuestion(answers, 'image', 'Image, which you will build and push', imageName(version()));
+}
+
+async function* allQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
+  const { run } = answers;
+  yield runQuestion(environment.observed);
+  if (otherSetups.some(({ id }) => id === run)) return;
+  if (run === 'files') yield formatQuestion;
+  // On servers the name is asked last, so that its default can follow from the application.
+  const asksName = run !== 'local' && run !== 'statefulset' && environment.knowsName !== true;
+  if (!asksName) yield assumed(nameQuestion(answers, defaultPlan.cluster.name));
+  const obstacle = await imageObstacle(answers, environment.checks);
+  yield assumed({ ...engineQuestion, ...(obstacle && { explanation: `note: ${obstacle}` }) }, run === 'local');
+  if (run === 'local') yield* localQuestions(answers, environment);
+  else if (run === 'statefulset') yield* podQuestions(answers);
+  else yield* serverQuestions(answers, environment);
+  yield* accessQuestions(answers);
+  if (asksName) yield permanentNameQuestion(answers);
+  yield* caQuestions(answers, environment.checks);
+  if (run !== 'local' && run !== 'statefulset') yield assumed(validityQuestion(answers));
+}
+
+/** The first question that has no answer yet; undefined when all have one. */
+export async function nextQuestion(answers: Answers, environment: InterviewEnvironment): Promise<Question | undefined> {
+  for await (const question of allQuestions(answers, environment))
+    if (answers[question.id] === undefined) return question;
+  return undefined;
+}

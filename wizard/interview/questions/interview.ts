@@ -1,0 +1,94 @@
+import { nextQuestion } from './catalogue.js';
+import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.js';
+import { type Answer, type Answers, backAnswer, type Prompter, type Question, withDefaultAnswer } from '../../cli/prompts/question.js';
+
+/** The progress of the interview. */
+export interface InterviewState {
+  /** Those that are answered, assumed answers included, in the order of the questions. */
+  readonly answered: readonly Question[];
+  /** The answers to `answered`. */
+  readonly answers: Answers;
+  /** The next one to ask; undefined when all are answered. */
+  readonly open: Question | undefined;
+}
+
+/** Asks the questions in order. The user can go back one question, or jump to any earlier one. */
+export class Interview {
+  readonly #prompter: Prompter;
+  readonly #surroundings: InterviewEnvironment;
+  /** Every answer so far, also withdrawn ones: the default when its question comes again. */
+  readonly #said: Record<string, Answer>;
+  readonly #reopened = new Set<string>();
+  #known: Answers;
+
+  /** @param given answers from the command line */
+  constructor(prompter: Prompter, surroundings: InterviewEnvironment, given: Answers = {}) {
+    this.#known = given;
+    this.#said = { ...given };
+    this.#prompter = prompter;
+    this.#surroundings = surroundings;
+  }
+
+  /** Asks until all is answered. @throws WizardError `cancelled` */
+  async finish(): Promise<InterviewState> {
+    for (;;) {
+      const state = await walk(this.#known, this.#surroundings, this.#reopened);
+      if (state.open === undefined) return state;
+      const last = state.answered.findLast(({ id }) => this.#known[id] !== undefined);
+      const answer = await this.#prompter.ask(
+        withDefaultAnswer(state.open, this.#said[state.open.id]),
+        last !== undefined,
+      );
+      const { open } = state;
+      const { reopens } = (open.kind === 'choice' && open.choices.find(({ value }) => value === answer)) || {};
+      if (reopens !== undefined) {
+        this.#surroundings.checks.forgetFailures();
+        for (const id of reopens) this.reopen(id);
+      } else if (answer !== backAnswer) this.#learn(open.id, answer);
+      else if (last !== undefined) this.reopen(last.id);
+    }
+  }
+
+  /** Marks a question to be asked again, or for the first time if its default was assumed. */
+  reopen(id: string): void {
+    this.#known = Object.fromEntries(Object.entries(this.#known).filter(([known]) => known !== id));
+    this.#reopened.add(id);
+  }
+
+  #learn(id: string, answer: Answer): void {
+    this.#said[id] = answer;
+    this.#known = { ...this.#known, [id]: answer };
+  }
+}
+
+/** Whether an answer to an earlier form of the question is valid for its present form. */
+async function fits(question: Question, answer: Answer): Promise<boolean> {
+  if (question.kind === 'yes-no') return typeof answer === 'boolean';
+  if (typeof answer !== 'string') return false;
+  if (question.kind === 'choice') return question.choices.some(({ value }) => value === answer);
+  return (await question.check(answer)) === undefined;
+}
+
+/**
+ * Goes through the questions with the known answers, up to the first that has to be asked. A changed answer may remove later
+ * questions or invalidate their answers: those are dropped or asked again, all others stay.
+ *
+ * @param reopened ids of questions to ask although their answer could be assumed
+ */
+async function walk(
+  known: Answers,
+  surroundings: InterviewEnvironment,
+  reopened: ReadonlySet<string>,
+): Promise<InterviewState> {
+  const answered: Question[] = [];
+  let answers: Answers = {};
+  for (;;) {
+    const open = await nextQuestion(answers, surroundings);
+    if (open === undefined) return { answered, answers, open };
+    const assumed = open.assumed === true && !reopened.has(open.id) ? open.default : undefined;
+    const answer = known[open.id] ?? assumed;
+    if (answer === undefined || !(await fits(open, answer))) return { answered, answers, open };
+    answered.push(open);
+    answers = { ...answers, [open.id]: answer };
+  }
+}

@@ -1,0 +1,96 @@
+// What the wizard offers besides a new cluster.
+
+import type { Finding } from '../../errors/finding.js';
+import type { Plan } from '../../plan/plan.js';
+import { userNameRule } from '../../plan/rules.js';
+import { prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
+import { type Answers, textAnswer } from '../../cli/prompts/question.js';
+import { checkPathExists, type MenuTask, pathAnswer } from './task.js';
+import { createChoiceQuestion, createTextQuestion } from '../../cli/prompts/question.js';
+
+const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
+
+/** The command checks the values. */
+function checkWords(text: string): Finding | undefined {
+  if (wordsOf(text).length === 0) return { what: 'type at least one' };
+  return wordsOf(text).some((word) => word.startsWith('-')) ? { what: 'none may begin with -' } : undefined;
+}
+
+const tlsFiles = {
+  cacert: 'CA certificate',
+  'ca-key': 'Key of the CA, to issue certificates',
+  cert: 'Client certificate, preferably of root',
+  key: 'Key of that certificate',
+};
+
+const isUnneeded = (id: string, answers: Answers): boolean =>
+  Boolean(answers['ca-key']) && ['cert', 'key'].includes(id);
+
+const adoption: MenuTask = {
+  id: 'adopt',
+  label: 'it exists already',
+  description: 'adopt an etcd: writes a plan for it and reports its problems, without changing it',
+  questions: [
+    createTextQuestion('endpoints', 'Endpoint of a member', 'https://127.0.0.1:2379', checkWords),
+    ...Object.entries(tlsFiles).map(([id, title]) =>
+      createTextQuestion(id, `${title} (a file; Enter for none)`, '', (path) =>
+        path === '' ? undefined : checkPathExists(path),
+      ),
+    ),
+  ],
+  skips: isUnneeded,
+  confirmation: 'here',
+  command: (answers: Answers) => [
+    'adopt',
+    '--endpoints',
+    ...wordsOf(textAnswer(answers, 'endpoints')),
+    ...Object.keys(tlsFiles).flatMap((id) =>
+      answers[id] && !isUnneeded(id, answers) ? [`--${id}`, pathAnswer(answers, id)] : [],
+    ),
+  ],
+};
+
+const certificates: MenuTask = {
+  id: 'certificates',
+  label: 'nowhere: I only need certificates',
+  description: 'creates a CA, and issues a certificate for a server, a peer or a client',
+  questions: [
+    createChoiceQuestion('profile', 'Certificate for', [
+      ['server', 'a server', 'which clients connect to'],
+      ['peer', 'a peer', "for the connections between etcd's members"],
+      ['client', 'a client', 'its name is the user name'],
+    ]),
+    createTextQuestion('names', 'Host names and addresses, or the user name', '', checkWords),
+  ],
+  confirmation: 'here',
+  command: (answers) => ['cert', 'issue', textAnswer(answers, 'profile'), ...wordsOf(textAnswer(answers, 'names'))],
+};
+
+export const otherSetups: readonly MenuTask[] = [adoption, certificates];
+
+/** Not a valid name of a role. */
+const newRole = 'a new role';
+
+/** Adds a user to an adopted cluster, which may have no roles yet. */
+export function firstUserTask(plan: Plan): MenuTask {
+  const role = roleQuestion(plan);
+  const forPrefix = { value: newRole, label: newRole, description: 'reads and writes the keys with a prefix' };
+  return {
+    id: 'first-user',
+    label: 'add a user',
+    description: 'with a client kit to hand over',
+    questions: [
+      createTextQuestion('name', 'User name', 'ann', userNameRule),
+      { ...role, default: newRole, choices: [forPrefix, ...role.choices] },
+      prefixQuestion,
+    ],
+    skips: (id, answers) => id === prefixQuestion.id && answers.role !== newRole,
+    confirmation: 'here',
+    command: ({ name, role, prefix }) => [
+      'user',
+      'add',
+      String(name),
+      role === newRole ? `--readwrite=${prefix}` : `--role=${role}`,
+    ],
+  };
+}

@@ -1,0 +1,59 @@
+import { invisibleFinding } from '../../cli/prompts/question.js';
+import { existsSync } from 'node:fs';
+import type { Finding } from '../../errors/finding.js';
+import { parsePlanText } from '../../plan/parse.js';
+import type { Plan } from '../../plan/plan.js';
+import { printPlan } from '../../plan/print.js';
+import { escapeInvisible, quoteValue } from '../../util/format.js';
+import { catchAsFinding, expandHome } from './answers.js';
+import { type Answers, type ChoiceQuestion, type Question, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
+
+// Building blocks for the wizard's menu tasks.
+
+export interface MenuTask {
+  readonly id: string;
+  readonly label: string;
+  readonly description: string;
+  /** Asked in this order. */
+  readonly questions: readonly Question[];
+  /** Whether earlier answers make this question unnecessary. */
+  readonly skips?: (id: string, answers: Answers) => boolean;
+  /** Who asks for confirmation: the wizard, or the command itself. None is needed for commands that only read. */
+  readonly confirmation: 'here' | 'by the command' | 'not needed';
+  /** The words of the command, after `quorate`. */
+  readonly command: (answers: Answers) => readonly string[];
+}
+
+/** A task without questions. */
+export const commandTask = (label: string, description: string, words: readonly string[]): MenuTask => ({
+  id: label,
+  label,
+  description,
+  questions: [],
+  confirmation: 'not needed',
+  command: () => words,
+});
+
+/** Rejects invalid file paths. */
+function pathFinding(path: string): Finding | undefined {
+  if (path === '') return { what: 'type the path of a file' };
+  // Linux's PATH_MAX.
+  if (path.length >= 4096) return { what: `a path has fewer than 4096 characters, this one has ${path.length}` };
+  return invisibleFinding(path);
+}
+
+/** No shell has expanded the `~` in an answer. */
+export const pathAnswer = (answers: Answers, id: string): string => expandHome(textAnswer(answers, id));
+
+export const checkPathExists = (path: string): Finding | undefined =>
+  pathFinding(path) ?? (existsSync(expandHome(path)) ? undefined : { what: `${quoteValue(path)} does not exist` });
+
+export const checkPathAbsent = (path: string): Finding | undefined =>
+  pathFinding(path) ??
+  (existsSync(expandHome(path)) ? { what: `${quoteValue(path)} already exists`, hint: 'name a new file' } : undefined);
+
+/** Why the plan would be refused with an addition to its text. */
+export const validatePlanEdit = (plan: Plan, added: (text: string) => string): Finding | undefined =>
+  catchAsFinding(() => {
+    parsePlanText(added(printPlan(plan)), 'the plan');
+  });

@@ -1,0 +1,66 @@
+// Decides what the menu of an existing cluster says, and offers first. Pure.
+
+import { sep } from 'node:path';
+import { type DoctorFinding, explainFinding, groupFindings } from '../../doctor/finding.js';
+import { type Health, ifReadable } from '../../operations/health/health.js';
+import { pluralize } from '../../util/format.js';
+import type { RotationStage } from '../../workspace/rotation-stage.js';
+import { commandTask, type MenuTask } from './task.js';
+import { deployTask, recovery, renewal, rotation, startTask } from './tasks.js';
+
+export const installTask = commandTask('install the cluster', 'deploys it; asks before it changes a server', [
+  'deploy',
+]);
+export const scheduleTask = commandTask(
+  'schedule renewal',
+  'installs a timer on this machine, or says what is missing',
+  ['upkeep', '--install'],
+);
+
+const confirmed = (task: MenuTask): MenuTask => ({ ...task, confirmation: 'here' });
+
+const knownTasks: readonly MenuTask[] = [
+  commandTask('apply the plan', 'shows what differs from quorate.yaml, then asks', ['apply', '--live']),
+  commandTask('update the files', 'writes the files that differ from quorate.yaml', ['apply']),
+  commandTask('upload the certificates', 'and the revocation list', ['deploy', '--certificates']),
+  commandTask('start the portal', 'invitations and their renewals need it', ['portal', '--detach']),
+  confirmed(commandTask('enable auth', 'applies users and roles, and enforces them', ['bootstrap'])),
+  confirmed(commandTask('run upkeep', 'saves a backup, and renews what is due', ['upkeep'])),
+  deployTask,
+  recovery,
+  renewal,
+  scheduleTask,
+  startTask,
+];
+
+export function stateLine({ plan, cluster }: Health): string {
+  const { members = [], healthy = false } = ifReadable(cluster)?.report ?? {};
+  const responding = members.filter(({ state }) => state !== 'unreachable').length;
+  const health = healthy ? 'is healthy' : responding === 0 ? 'does not respond' : 'is not healthy';
+  return `${plan.cluster.name} ${health}: ${responding} of ${pluralize(plan.members.length, 'member')} up`;
+}
+
+/** One line for each kind of problem. */
+export const problemLines = (problems: readonly DoctorFinding[], dir: string): readonly string[] =>
+  groupFindings(problems, ({ code }) => code).map(([{ where, what }, ...others]) => {
+    const line = `${where.replace(dir + sep, '')}: ${what}`;
+    return others.length === 0 ? line : `${line} (and ${others.length} more)`;
+  });
+
+function taskFor(problem: DoctorFinding, stage: RotationStage): MenuTask | undefined {
+  const { code, command } = problem;
+  if (command === undefined) return undefined;
+  // These two tasks do more than the command: one also schedules renewal, the other asks before it drops the old CA.
+  if (code === 'not-deployed') return installTask;
+  if (code === 'rotation-unfinished') return rotation(stage);
+  const words = command.join(' ');
+  const known = knownTasks.find((task) => task.command({}).join(' ') === words);
+  return known ?? confirmed(commandTask(`run ${words}`, explainFinding(problem), command));
+}
+
+/** The tasks that fix these problems, each once. An interrupted recovery has to be finished before anything else. */
+export function suggestTasks(problems: readonly DoctorFinding[], stage: RotationStage): readonly MenuTask[] {
+  const urgent = problems.filter(({ code }) => code === 'recovery-unfinished');
+  const tasks = [...urgent, ...problems].flatMap((problem) => taskFor(problem, stage) ?? []);
+  return [...new Map(tasks.map((task) => [task.label, task])).values()];
+}

@@ -1,0 +1,66 @@
+// The last phase of an apply: what the plan configures outside the cluster.
+
+import { command } from '../../errors/hints.js';
+import { backupSettings } from '../../plan/plan.js';
+import { pluralize } from '../../util/format.js';
+import {
+  controlPlaneFolder,
+  currentControlPlaneCopy,
+  outdatedControlPlaneHosts,
+} from '../../workspace/control-plane.js';
+import type { Workspace } from '../../workspace.js';
+import { uploadToControlPlane } from '../kubernetes/bundles.js';
+import { lastDirCopySection } from '../sharing/contents.js';
+import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.js';
+import type { Change } from '../edits/change.js';
+import { automaticChange, manualChange } from '../edits/change.js';
+import type { ListOptions } from './member-phase/phase.js';
+
+async function listControlPlaneChanges({ plan, dir }: Workspace): Promise<Change[]> {
+  if (plan.controlPlane === undefined) return [];
+  if ((await currentControlPlaneCopy(dir)) === undefined)
+    return [manualChange('files', 'controlPlane', "the API server's files do not exist yet", command('kubeadm'))];
+  const hosts = await outdatedControlPlaneHosts(plan, dir);
+  const effect = `uploads the API server's files to ${controlPlaneFolder(plan)} on ${hosts.join(', ')}`;
+  return hosts.length === 0 ? [] : [automaticChange('files', 'change', 'controlPlane', effect)];
+}
+
+async function listTimerChanges({ plan, dir }: Workspace): Promise<Change[]> {
+  if (!(await hasOutdatedSchedule(plan, dir))) return [];
+  const effect = `runs every ${pluralize(backupSettings(plan).everyHours, 'hour')}`;
+  return [automaticChange('files', 'change', timerUnitName(plan), effect)];
+}
+
+/** Every operation that changes DIR ends by storing the copy, so this change needs no step here. */
+async function listAdminChanges({ plan, dir }: Workspace): Promise<Change[]> {
+  if (plan.admins === undefined) return [];
+  const planned = plan.admins.map(({ key }) => key);
+  const last = await lastDirCopySection.read(dir);
+  // Earlier releases did not record the recipients.
+  const present = last === undefined ? [] : (last.recipients ?? planned);
+  const names = plan.admins.map(({ name }) => name).join(', ');
+  const change = automaticChange('files', 'change', 'admins', `the copy of DIR is encrypted to ${names}`);
+  if (present.every((key) => planned.includes(key)))
+    return planned.every((key) => present.includes(key)) ? [] : [change];
+  const warning = `a key that is removed from admins still opens earlier copies of DIR; to replace the keys in them: ${command('cert rotate-ca --new-keys')}`;
+  return [{ ...change, warning }];
+}
+
+/** A `quick` comparison also ends operations, at a time when the copy for `admins` is not stored yet. */
+export async function listSurroundingChanges(
+  workspace: Workspace,
+  depth: ListOptions['depth'],
+): Promise<readonly Change[]> {
+  return [
+    ...(await listControlPlaneChanges(workspace)),
+    ...(await listTimerChanges(workspace)),
+    ...(depth === 'full' ? await listAdminChanges(workspace) : []),
+  ];
+}
+
+/** @throws WizardError `host-failed`, `files-refused` */
+export async function applySurroundingsPhase(workspace: Workspace): Promise<void> {
+  const { plan, dir } = workspace;
+  if (await hasOutdatedSchedule(plan, dir)) await rescheduleTimer(plan, dir);
+  await uploadToControlPlane(workspace, plan, await outdatedControlPlaneHosts(plan, dir));
+}

@@ -1,0 +1,59 @@
+// Names what differs on a host although Quorate has not changed it. Pure.
+
+import { basename, dirname } from 'node:path';
+import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../runtime/driver.js';
+import type { Change } from '../../edits/change.js';
+import { automaticChange, manualChange } from '../../edits/change.js';
+
+interface WorkByHand {
+  readonly changes: readonly Change[];
+  /** The members with other files to upload. */
+  readonly otherwiseDiffering: readonly string[];
+}
+
+/** @param isOutdated whether DIR has changed since the last upload, which explains a missing or different file */
+function describeFile({ path, defect }: FileChange, isOutdated: boolean): string | undefined {
+  if (!path.startsWith('/etc/')) return undefined;
+  if (isOutdated) return defect === missingFile ? undefined : defect;
+  return defect ?? 'differs from DIR';
+}
+
+function obstacleChange({ kind, subject }: HostObstacle, member: string): Change {
+  const unit = basename(dirname(subject), '.d');
+  const restart = `systemctl daemon-reload && systemctl restart ${unit}`;
+  switch (kind) {
+    case 'override':
+      return manualChange(
+        'files',
+        `${subject} on ${member}`,
+        "overrides the plan's command or settings",
+        `move its settings to the plan, and delete those lines; then on that host: ${restart}`,
+      );
+    case 'untried':
+      return manualChange(
+        'files',
+        `${subject} on ${member}`,
+        `is newer than the last start of ${unit}, which may fail at boot`,
+        `to try it, on one host at a time: ${restart}`,
+      );
+    case 'disabled':
+      return manualChange('files', `${subject} on ${member}`, 'is not enabled', `there: systemctl enable ${subject}`);
+  }
+}
+
+/** @param outdated the members whose files in DIR have changed since the last upload */
+export function findWorkByHand(facts: readonly MemberFacts[], outdated: readonly string[]): WorkByHand {
+  const changes: Change[] = [];
+  const otherwiseDiffering: string[] = [];
+  for (const { member, host } of facts) {
+    if (host === undefined) continue;
+    const { name } = member;
+    for (const file of host.changes.filter(({ effect }) => effect !== 'optional')) {
+      const what = host.isInstalled ? describeFile(file, outdated.includes(name)) : undefined;
+      if (what === undefined) otherwiseDiffering.push(name);
+      else changes.push(automaticChange('member', 'change', `${file.path} on ${name}`, `${what}; is installed again`));
+    }
+    changes.push(...(host.obstacles ?? []).map((obstacle) => obstacleChange(obstacle, name)));
+  }
+  return { changes, otherwiseDiffering };
+}

@@ -1,0 +1,97 @@
+// Members on hosts that Quorate reaches over SSH.
+
+import type { ApplyStep } from '../../../artifacts/apply.js';
+import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
+import type { ReleaseOptions } from '../../../packaging/release.js';
+import { formatRelease } from '../../../packaging/release.js';
+import type { Member } from '../../../plan/plan.js';
+import type { RolloutStep } from '../../../runtime/driver.js';
+import type { Workspace } from '../../../workspace.js';
+import { deploy, describeDowngrades } from '../../deploy/deploy.js';
+import { findDataLeftBehind } from '../../deploy/left-behind.js';
+import type { LiveMembers } from '../../member-state/live.js';
+import type { Change } from '../../edits/change.js';
+import { refusedChange } from '../../edits/change.js';
+import { findWorkByHand } from './by-hand.js';
+import type { ChangeList, MemberPhase } from './phase.js';
+import { changeOfMembers, joinChange, restartChanges, stepsOfMember } from './phase.js';
+
+const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
+  ...new Set(steps.filter((step) => step.kind === kind).map(({ member }) => member)),
+];
+
+/** The members whose hosts lack files, as far as DIR knows. */
+async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: readonly ApplyStep[]): Promise<string[]> {
+  const pending = (await runtime.driver.pendingChanges(dir)).map(({ member }) => member);
+  return plan.members
+    .map(({ name }) => name)
+    .filter((name) => pending.includes(name) || stepsOfMember(steps, name).length > 0);
+}
+
+const uploadChanges = (names: readonly string[]): Change[] =>
+  changeOfMembers([...new Set(names)], 'files on hosts', (list) => `updates ${list}`);
+
+/** Plans the rollout that `apply` would run, which also checks the hosts. */
+async function previewRollout(
+  workspace: Workspace,
+  live: LiveMembers,
+  outdated: readonly string[],
+  release: ReleaseOptions,
+): Promise<ChangeList> {
+  const rollout = await deploy(workspace, { members: workspace.plan.members, release, dryRun: true });
+  const steps = [...rollout.phases.flat(), ...rollout.deferred.map(({ step }) => step)];
+  const switched = steps.find((step) => step.kind === 'switch-release');
+  const byHand = findWorkByHand(rollout.facts, outdated);
+  const newRelease = switched && `release ${formatRelease(switched.to)}`;
+  const changes = [
+    ...describeDowngrades(rollout).map((versions) =>
+      refusedChange(
+        'release',
+        `this is a downgrade (${versions})`,
+        `use the newer version, or run ${command('deploy --allow-downgrade')}`,
+      ),
+    ),
+    ...uploadChanges([...outdated, ...byHand.otherwiseDiffering]),
+    ...byHand.changes,
+    ...changeOfMembers(membersWith(steps, 'switch-release'), newRelease ?? '', (names) => `is installed on ${names}`),
+    ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),
+    ...changeOfMembers(membersWith(steps, 'update-peer-url'), 'peer URLs', (names) => `updates those of ${names}`),
+    ...(await restartChanges(workspace, live, membersWith(steps, 'restart'), newRelease)),
+  ];
+  return { changes, unknown: rollout.facts.flatMap(({ failure }) => failure ?? []) };
+}
+
+export const hostMembers: MemberPhase = {
+  async list(workspace, { live, added, steps, depth, release = {} }) {
+    const { plan, dir, runtime } = workspace;
+    if (!(await runtime.driver.isDeployed(dir))) {
+      const install = (member: Member): Change => ({
+        ...joinChange(member),
+        effect: 'is installed there as root, and started',
+      });
+      return { changes: plan.members.map(install), unknown: [] };
+    }
+    const outdated = (await findOutdatedHosts(workspace, steps)).filter(
+      (name) => !added.some((member) => member.name === name),
+    );
+    const ofDir = { changes: uploadChanges(outdated), unknown: [] };
+    const { changes, unknown } =
+      depth === 'quick'
+        ? ofDir
+        : await previewRollout(workspace, live, outdated, release).catch((error: unknown) => {
+            if (error instanceof WizardError && error.code === 'host-failed') return { ...ofDir, unknown: [error] };
+            const refused = error instanceof WizardError ? findDataLeftBehind(workspace, live, error) : [];
+            if (refused.length === 0) throw error;
+            return { changes: refused, unknown: [] };
+          });
+    return { changes: [...changes, ...added.map(joinChange)], unknown };
+  },
+
+  async apply(workspace, release) {
+    const { phases, error } = await deploy(workspace, { members: workspace.plan.members, release });
+    const restarted = membersWith(phases.flat(), 'restart');
+    if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);
+    return error;
+  },
+};

@@ -1,0 +1,63 @@
+// Members that are processes on this machine.
+
+import { listFolder } from '#pki';
+import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
+import type { HostState, MemberFacts } from '../../../runtime/driver.js';
+import { checkNewPorts } from '../../../runtime/local/addresses.js';
+import { localDataFolder } from '../../../runtime/local/launch.js';
+import { dataFault } from '../../../runtime/local/member-faults.js';
+import type { Workspace } from '../../../workspace.js';
+import { withoutMembers } from '../../member-state/added.js';
+import { prepareAddedMembers } from '../../start/join.js';
+import { readWrittenMember } from '../../member-state/written.js';
+import { startCluster } from '../../start/local.js';
+import type { Change } from '../../edits/change.js';
+import { manualChange, refusedChange } from '../../edits/change.js';
+import type { MemberPhase } from './phase.js';
+import { changeOfMembers, joinChange, restartChanges } from './phase.js';
+
+/** The changes that keep a member from starting with the plan's settings. */
+async function findObstacles({ plan, dir }: Workspace, { member, present, host }: MemberFacts): Promise<Change[]> {
+  if (host?.isMoved === true) await checkNewPorts(member, present);
+  const fault = await dataFault(plan, dir, member);
+  if (fault === undefined) return [];
+  if (fault.hasLostData !== true) return [refusedChange('cluster.engine', `${member.name}: ${fault.why}`, fault.next)];
+  const before = (await readWrittenMember(dir, member.name))?.variables.get('ETCD_DATA_DIR');
+  const planned = localDataFolder(plan, member, dir);
+  if (before === undefined || before === planned || (await listFolder(before)).length === 0)
+    return [manualChange('member', `member ${member.name}`, fault.why, fault.next)];
+  const hint = `set dataDir back; or run ${command('down')}, move the data, and run ${command('apply --live')}`;
+  return [refusedChange('dataDir', `the data of ${member.name} is in ${before}, not in ${planned}`, hint)];
+}
+
+export const localMembers: MemberPhase = {
+  async list(workspace, { live, added, depth }) {
+    if (depth === 'full') await prepareAddedMembers(workspace, added);
+    const { members } = withoutMembers(workspace, added).plan;
+    const driver = await workspace.runtime.driver.openRollout(workspace, { members, scopes: new Set() });
+    const facts = await driver.inspect();
+    const namesOf = (matches: (host: HostState) => boolean): string[] =>
+      facts.flatMap(({ member, host }) => (host !== undefined && matches(host) ? member.name : []));
+    const stopped = namesOf(({ isRunning }) => !isRunning);
+    const outdated = namesOf((host) => host.isRunning && (host.isMoved || host.pendingRestart.length > 0));
+    const obstacles = depth === 'full' ? await mapConcurrent(facts, (each) => findObstacles(workspace, each)) : [];
+    const changes = [
+      ...obstacles.flat(),
+      ...changeOfMembers(stopped, 'stopped members', (names) => `starts ${names}`),
+      ...(await restartChanges(workspace, live, outdated)),
+      ...added.map(joinChange),
+    ];
+    return { changes, unknown: [] };
+  },
+
+  async apply(workspace) {
+    const { started, restarted, faults } = await startCluster(workspace);
+    if (started.length > 0) workspace.report.done(`started ${started.map(({ name }) => name).join(', ')}`);
+    if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);
+    if (faults.length === 0) return undefined;
+    const lines = faults.map(({ name, why }) => `member ${name} is unavailable: ${why}`);
+    return new WizardError('member-failed', lines.join('\n'), { hint: faults[0]?.next });
+  },
+};

@@ -1,0 +1,150 @@
+// Members that Quorate does not control: copied files, a StatefulSet, an adopted etcd.
+
+import { join } from 'node:path';
+import { formatHexId } from '#cluster';
+import { readTextIfPresent } from '#pki';
+import { command } from '../../../errors/hints.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
+import { urlHost } from '../../../plan/address.js';
+import type { Member } from '../../../plan/plan.js';
+import { isFilesOnly, peerUrl } from '../../../plan/plan.js';
+import { isAccepted, probeRevocations } from '../../../probes/revocations.js';
+import { unverified, type Verification } from '../../../probes/verification.js';
+import { tlsHandshake } from '../../../client/handshake.js';
+import { memberFiles, memberFolder } from '../../../workspace/layout.js';
+import type { Workspace } from '../../../workspace.js';
+import type { LiveMembers } from '../../member-state/live.js';
+import { listEntryOf } from '../../member-state/live.js';
+import { describeChangedSettings, readWrittenMember } from '../../member-state/written.js';
+import type { Change } from '../../edits/change.js';
+import { manualChange, refusedChange } from '../../edits/change.js';
+import type { MemberObservation, MemberPhase } from './phase.js';
+import { stepsOfMember } from './phase.js';
+import { compareRunningSettings, type RunningSettings } from './running-settings.js';
+import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.js';
+
+async function servesOtherCertificate(
+  { dir, signal }: Workspace,
+  { name, host, clientPort }: Member,
+): Promise<boolean> {
+  const own = await readTextIfPresent(join(dir, memberFolder(name), memberFiles.serverCertificate));
+  const [served] = (await tlsHandshake({ endpoint: { host, port: clientPort }, signal })).chain;
+  return served !== undefined && own?.includes(served.toString()) !== true;
+}
+
+/** The step that precedes a restart at a new peer address, or nothing. The cluster keeps that address in its data. */
+async function describeMove({ plan, dir }: Workspace, member: Member, { list }: LiveMembers): Promise<string> {
+  if (!isFilesOnly(plan)) return '';
+  const entry = list && listEntryOf(list, member);
+  const written = (await readWrittenMember(dir, member.name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS');
+  const known = entry?.peerUrls ?? [written ?? peerUrl(member)];
+  if (known.includes(peerUrl(member))) return '';
+  const id = entry === undefined ? 'ID' : formatHexId(entry.id);
+  return `with root's kit, run etcdctl member update ${id} --peer-urls=${peerUrl(member)}; then `;
+}
+
+interface MemberTasks {
+  readonly changes: readonly Change[];
+  readonly unverified: readonly Verification[];
+}
+
+const task = ({ name }: Member, effect: string, hint: string): Change =>
+  manualChange('member', `member ${name}`, effect, hint);
+
+const deliveryHint = ({ dir, runtime }: Workspace, member: Member): string =>
+  runtime.texts.deliver(dir, member) ?? runtime.texts.start;
+
+const needsRestart = (settings: readonly string[]): string =>
+  `needs its new files, and a restart${settings.length === 0 ? '' : `, for ${[...new Set(settings)].join(', ')}`}`;
+
+/** This machine may have no route to members that run. */
+async function taskOfSilentMember(workspace: Workspace, member: Member, observed: MemberObservation): Promise<Change> {
+  const { plan, runtime } = workspace;
+  const { live, steps } = observed;
+  const deliver = deliveryHint(workspace, member);
+  if (!isFilesOnly(plan)) return task(member, 'does not respond', deliver);
+  const move = await describeMove(workspace, member, live);
+  const ifInstalled = 'does not respond; if it is installed, it';
+  if (await changesSettings(workspace, member, steps))
+    return task(
+      member,
+      `${ifInstalled} ${needsRestart(await describeChangedSettings(workspace, member))}`,
+      move + deliver,
+    );
+  if (stepsOfMember(steps, member.name).some(({ action }) => action !== 'create'))
+    return task(member, `${ifInstalled} needs its new files`, deliver);
+  return task(member, 'does not respond', move + runtime.texts.start);
+}
+
+function listUnverified({ plan, engine }: Workspace, { name }: Member, running: RunningSettings): Verification[] {
+  const about = { subject: name, member: name };
+  const reports = `${engine.reportsSettings ? 'these members report only their' : 'etcd reports only its'} quota`;
+  const settings: Verification = { claim: 'settings-in-effect', ...about, ...unverified(reports) };
+  const needsSsh = 'that needs SSH. Running an installer again checks and repairs it';
+  const boot: Verification = { claim: 'starts-at-boot', ...about, ...unverified(needsSsh) };
+  return [...(running.isComplete ? [] : [settings]), ...(plan.cluster.run === 'statefulset' ? [] : [boot])];
+}
+
+/** Only a member that Quorate has written files for can be expected to read its revocation list. */
+async function acceptsRevoked(workspace: Workspace, present: Member): Promise<boolean> {
+  const { plan, dir, runtime } = workspace;
+  if ((await runtime.driver.foreignMembers(dir)).includes(present.name)) return false;
+  const alone = { ...workspace, plan: { ...plan, members: [present] } };
+  return (await probeRevocations(alone, () => true)).some(isAccepted);
+}
+
+async function tasksOfServingMember(
+  workspace: Workspace,
+  member: Member,
+  present: Member,
+  { live, steps, depth }: MemberObservation,
+): Promise<MemberTasks> {
+  const running = await compareRunningSettings(workspace, member, present);
+  const open = listUnverified(workspace, member, running);
+  const needs = (effect: string, first = ''): MemberTasks => ({
+    changes: [task(member, effect, first + deliveryHint(workspace, member))],
+    unverified: open,
+  });
+  const move = await describeMove(workspace, member, live);
+  const settings = [...running.differences, ...(await describeChangedSettings(workspace, member))];
+  const mayHaveOldSettings =
+    (await changesSettings(workspace, member, steps)) ||
+    (!running.isComplete && (await hasStartedBeforeChange(workspace.dir, member.name, running.startedAt)));
+  if (move !== '' || running.differences.length > 0 || mayHaveOldSettings) return needs(needsRestart(settings), move);
+  if (stepsOfMember(steps, member.name).length > 0 || (await servesOtherCertificate(workspace, present)))
+    return needs('needs its new files');
+  if (depth === 'full' && (await acceptsRevoked(workspace, present))) return needs('needs the new revocation list');
+  return { changes: [], unverified: open };
+}
+
+async function findTasks(workspace: Workspace, member: Member, observed: MemberObservation): Promise<MemberTasks> {
+  const only = (change: Change): MemberTasks => ({ changes: [change], unverified: [] });
+  if (observed.added.includes(member)) {
+    const address = `${urlHost(member.host)}:${member.clientPort},${member.peerPort}`;
+    return only(task(member, 'has not joined', command('member add', member.name, address)));
+  }
+  const present = observed.live.serving.find((each) => each.member.name === member.name)?.member;
+  if (present === undefined) return only(await taskOfSilentMember(workspace, member, observed));
+  if (!workspace.runtime.layout.hasMemberFiles) return { changes: [], unverified: [] };
+  return tasksOfServingMember(workspace, member, present, observed);
+}
+
+export const manualMembers: MemberPhase = {
+  async list(workspace, observed) {
+    // A member joins with the member list in its files, which has to be the cluster's.
+    if (observed.added.length > 1) {
+      const why = 'members that you start yourself can only be added one at a time';
+      return {
+        changes: [refusedChange('members', why, 'keep one new entry, and add the next when it has joined')],
+        unknown: [],
+      };
+    }
+    const tasks = await mapConcurrent(workspace.plan.members, (member) => findTasks(workspace, member, observed));
+    return {
+      changes: tasks.flatMap(({ changes }) => changes),
+      unknown: [],
+      unverified: tasks.flatMap((each) => each.unverified),
+    };
+  },
+  apply: async () => undefined,
+};

@@ -1,0 +1,61 @@
+// Compares the plan's settings with those of a running member, without SSH.
+
+import * as z from 'zod';
+import { withTimeout } from '#cluster';
+import { flagToEnvName } from '#cluster/settings';
+import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.js';
+import { clientUrl, type Member } from '../../../plan/plan.js';
+import { responseTimeoutMs } from '../../../client/health.js';
+import { fetchPage, type TlsCredentials } from '../../../client/pages.js';
+import { rootTls } from '../../../client/versions.js';
+import { parseJson } from '../../../util/input.js';
+import type { Workspace } from '../../../workspace.js';
+import { describeDifferentSettings } from '../../member-state/written.js';
+
+export interface RunningSettings {
+  /** The plan's settings that it does not have, such as `log-level debug`. */
+  readonly differences: readonly string[];
+  /** Whether all settings were compared. */
+  readonly isComplete: boolean;
+  /** In seconds since 1970. Undefined if all settings were compared, or the member does not report it. */
+  readonly startedAt?: number | undefined;
+}
+
+const settingsPageSchema = z.record(z.string(), z.string());
+const quotaVariable = 'ETCD_QUOTA_BACKEND_BYTES';
+const defaultQuota = 2 * 1024 ** 3;
+
+/** Undefined for etcd, and for the included store before it had this page. */
+async function fetchSettings(member: Member, tls: TlsCredentials, signal: AbortSignal) {
+  const url = `${clientUrl(member)}/quorate/settings`;
+  const page = await withTimeout(responseTimeoutMs, signal, (late) => fetchPage(url, tls, late)).catch(() => undefined);
+  const flags = page?.status === 200 ? parseJson(settingsPageSchema, page.body) : undefined;
+  return flags && new Map(Object.entries(flags).map(([name, text]) => [flagToEnvName(name), text]));
+}
+
+/** A negative quota is none, which the engines report differently. */
+function compareQuota(planned: string | undefined, reported: number | undefined): readonly string[] {
+  const quota = Number(planned) || defaultQuota;
+  const isSame = reported === undefined || reported === quota || (quota < 0 && reported <= 0);
+  return isSame ? [] : [`quota-backend-bytes ${planned ?? '(default)'}`];
+}
+
+/** @param present the member with the address at which it responds */
+export async function compareRunningSettings(
+  { plan, dir, runtime, engine, signal }: Workspace,
+  member: Member,
+  present: Member,
+): Promise<RunningSettings> {
+  const planned = runtime.layout.settings(member, dir);
+  const tls = await rootTls(dir);
+  // The pods of a StatefulSet share one list of settings, with placeholders.
+  const isComparable = engine.reportsSettings && plan.cluster.run !== 'statefulset';
+  const reported = isComparable ? await fetchSettings(present, tls, signal) : undefined;
+  if (reported !== undefined) return { differences: describeDifferentSettings(planned, reported), isComplete: true };
+  const metrics = await scrapeMetrics(clientUrl(present), tls, signal);
+  return {
+    differences: compareQuota(planned[quotaVariable], metrics?.get(quotaGauge)),
+    isComplete: false,
+    startedAt: metrics?.get('process_start_time_seconds'),
+  };
+}

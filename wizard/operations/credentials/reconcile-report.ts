@@ -1,0 +1,137 @@
+import { currentUsername } from '#pki';
+import { command } from '../../errors/hints.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { expectRejection } from '../../probes/revocations.js';
+import { pluralize, quoteIfNeeded } from '../../util/format.js';
+import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
+import { withLock } from '../../workspace/lock.js';
+import type { Session } from '../../workspace/session.js';
+import { describeCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
+import type { GroupRolesUpload } from '../portal/group-roles.js';
+import { revokedCertificatesOf } from './certificates.js';
+import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
+import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
+
+// User maintenance steps that several commands run, with their output.
+
+export const userJob = ({ dir, now, signal, passphrases }: Session, plan: Plan) => ({
+  dir,
+  plan,
+  now: now(),
+  signal,
+  passphrases,
+});
+
+const maxShown = 20;
+
+export function formatNames(names: readonly string[]): string {
+  const more = names.length > maxShown ? ` and ${names.length - maxShown} more` : '';
+  return names.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
+}
+
+/**
+ * Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access.
+ * @param updatesPortal whether to upload the roles of groups to a portal that lacks them
+ */
+export async function reconcileUsersAndReport(
+  session: Session,
+  plan: Plan,
+  { updatesPortal = false } = {},
+): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
+  const { report } = session;
+  const result = await reconcileUsers({ ...userJob(session, plan), author: currentUsername() });
+  const { list } = result;
+  const say = (names: readonly string[], line: (names: string) => string): void => {
+    if (names.length > 0) report.say(line(formatNames(names)));
+  };
+  if (result.unchecked)
+    report.warn(`the store could not be checked for removed users; once it is healthy: ${command('apply')}`);
+  say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
+  say(result.inherited, (names) => `revoked roles inherited from removed users of the same name: ${names}`);
+  say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
+  for (const line of await describeCrlDistribution(plan, session.dir, list)) report.say(line);
+  say(
+    result.missing,
+    (names) => `users of the plan are missing in the store: ${names}; to add them: ${command('access apply')}`,
+  );
+  say(
+    result.unknownToPortal,
+    (names) => `the portal can't renew the certificates of ${names}; for each: ${command('invite NAME')}`,
+  );
+  say(result.caughtUp, (names) => `restored the roles that the history has for: ${names}`);
+  for (const { user, role = '' } of result.expired)
+    report.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
+  say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
+  const blocked = result.groupRoles
+    .map(({ name }) => name)
+    .filter((name) => !result.signInUnapplied && plan.portal?.signIn?.blocked?.includes(name));
+  say(blocked, (names) => `blocked ${names}`);
+  const regrouped = result.groupRoles
+    .filter(({ name }) => !blocked.includes(name))
+    .map(({ name, roles }) => ({ name, roles: roles.join(', ') || '(none)' }));
+  for (const roles of new Set(regrouped.map((user) => user.roles)))
+    say(
+      regrouped.filter((user) => user.roles === roles).map(({ name }) => name),
+      (names) => `the groups of ${names} now give the roles ${roles}`,
+    );
+  say(
+    result.unknownGroups,
+    (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
+  );
+  if (list.delivered.length > 0) await uploadCertificates(session, plan);
+  const upload =
+    updatesPortal && result.reached && plan.portal?.signIn !== undefined
+      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(session, plan, result.signInOutdated)
+      : 'skipped';
+  // Until the upload, the portal may have granted the previous roles again.
+  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(session, plan)), upload };
+  if (result.signInUnapplied) report.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
+  else if (result.signInOutdated) {
+    const remedy =
+      plan.portal?.member === undefined
+        ? `${command('apply')}, and copy its folder again if it runs elsewhere`
+        : command('deploy');
+    report.warn(
+      `the portal still uses the previous portal.signIn, and grants the previous roles again at each check until it is updated: ${remedy}`,
+    );
+  }
+  return { ...result, upload };
+}
+
+/**
+ * Revokes the certificates of users who are about to be deleted from the store, unless the plan still has them.
+ * @param declared the users that `--file` declares, who may have been removed before
+ */
+export async function revokePrunedUsers(
+  session: Session,
+  plan: Plan,
+  pruned: readonly string[],
+  declared: readonly string[] = [],
+): Promise<void> {
+  await readmitUsers(userJob(session, plan), declared);
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  const names = pruned.filter((name) => !planned.has(name));
+  if (names.length === 0) return;
+  const revoked = await revokeUsers(userJob(session, plan), names, true);
+  await withLock(session.dir, { signal: session.signal }, async () => {
+    await recordRemovalOfAdoptedUsers(session.dir, names);
+    await expectRejection(session, plan, await revokedCertificatesOf(plan, session.dir, names, session.now()));
+  });
+  if (revoked.result.length > 0 || !revoked.complete)
+    await printRevokedUsers(session, plan, revoked, 'not in the plan');
+  if (revoked.delivered.length > 0) await uploadCertificates(session, plan);
+}
+
+export async function printRevokedUsers(
+  { report, dir }: Session,
+  plan: Plan,
+  revoked: RevokedUsers,
+  reason: string,
+): Promise<void> {
+  report.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
+  for (const line of await describeCrlDistribution(plan, dir, revoked)) report.say(line);
+  if (!revoked.complete) report.warn(portalUnreachableWarning());
+}
+
+export const portalUnreachableWarning = (): string =>
+  `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: ${command('apply')}`;

@@ -1,0 +1,201 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { byName } from '../../access/desired/facts.js';
+import { isOfPortal } from '../../access/desired/user.js';
+import type { NewAccessEvent } from '../../access/history/events.js';
+import { approvedUsers } from '../../access/history/log.js';
+import { type RemovedUser, readRoster } from '../../access/records/roster.js';
+import { hasPortal, type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
+import { flattenPhases } from '../../access/steps.js';
+import type { AccessOutcome } from '../../access/sync.js';
+import { readPortalFile } from '../../artifacts/portal.js';
+import type { RevocationResult } from '../../certificates/revoking.js';
+import { invitedUsersOf, usersOf } from '../../plan/plan.js';
+import { withRootClient } from '../../client/client.js';
+import { acceptsConnections } from '../../client/health.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { portalFolder } from '../../workspace/layout.js';
+import { validUserCertificates } from './certificates.js';
+import { resetInheritedPasswords, updateGrants } from './grants.js';
+import { revokeCertificatesOfRemovedUsers, type UserJob } from './revoke.js';
+
+// A restore rolls users and the portal's records back to the snapshot. This removes any access that it has reinstated.
+
+export interface ReconcileJob extends UserJob {
+  readonly signal: AbortSignal;
+  /** The administrator who runs the command; absent for upkeep. */
+  readonly author?: string;
+}
+
+export interface UserReconcileResult {
+  /** False if the store did not respond; the work may then be incomplete. */
+  readonly reached: boolean;
+  /** Whether members run, but could not be checked for removed users. */
+  readonly unchecked: boolean;
+  /** Removed users who were in the store, and were deleted from it. */
+  readonly cameBack: readonly string[];
+  /** Users who had roles of a removed user of the same name, which were revoked. */
+  readonly inherited: readonly string[];
+  /** Users of the plan whom the store lacks. */
+  readonly missing: readonly string[];
+  /** Invited users whose certificates the portal does not know, and so does not renew. */
+  readonly unknownToPortal: readonly string[];
+  /** Users who signed in with single sign-on, and whom the store lacks. */
+  readonly signedOut: readonly string[];
+  /** Serial numbers of certificates of removed users that only the portal knew. */
+  readonly revoked: readonly string[];
+  readonly list: Pick<RevocationResult, 'listed' | 'delivered'>;
+  /** Signed-in users whose roles were changed to those of their groups. */
+  readonly groupRoles: readonly { readonly name: string; readonly roles: readonly string[] }[];
+  /** Signed-in users whose groups are not recorded: they lose only roles that no group gives. */
+  readonly unknownGroups: readonly string[];
+  /** Names in `portal.signIn.blocked` with which nobody is known to have signed in. */
+  readonly unknownBlocked: readonly string[];
+  /** Whether the plan has changes to `portal.signIn` that were not applied. */
+  readonly signInUnapplied: boolean;
+  /** Users of the portal whose roles were set as the history has them. */
+  readonly caughtUp: readonly string[];
+  readonly expired: readonly NewAccessEvent[];
+  /** Whether the running portal uses other single sign-on settings than the plan. */
+  readonly signInOutdated: boolean;
+}
+
+const notReached: UserReconcileResult = {
+  reached: false,
+  unchecked: false,
+  cameBack: [],
+  inherited: [],
+  missing: [],
+  unknownToPortal: [],
+  signedOut: [],
+  revoked: [],
+  list: { listed: undefined, delivered: [] },
+  groupRoles: [],
+  unknownGroups: [],
+  unknownBlocked: [],
+  signInUnapplied: false,
+  caughtUp: [],
+  expired: [],
+  signInOutdated: false,
+};
+
+const connectTimeoutMs = 1_000;
+const timeoutMs = 30_000;
+
+/**
+ * Deletes from the store the users whom DIR has removed, and makes the portal's records and the history agree with ledger and plan.
+ * With nothing to do it only reads, and needs neither DIR's lock nor the CA key.
+ * @throws WizardError `files-refused`, `busy` · PkiError
+ */
+export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileResult> {
+  const { plan, dir, now, signal } = job;
+  const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
+  if (!reachable.includes(true)) return notReached;
+  const view = await synchronizePortal(plan, dir, now);
+  const { removed } = await readRoster(plan, dir, now);
+  const failed = { ...notReached, unchecked: removed.length > 0 };
+  if (view.store === undefined) return failed;
+  const applied = (await hasPortal(plan, dir))
+    ? await readPortalFile(join(dir, portalFolder(plan.portal?.member)))
+    : undefined;
+  const override = {
+    removals: byName(await withoutReadmitted(job, removed, view)),
+    groupRoles: applied && (applied.signIn ?? { roles: {} }),
+    groupRolesAuthor: job.author,
+  };
+  const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
+    const outcome = await updateGrants(
+      client,
+      { plan, dir, now, signal: late, override },
+      { level: 'decisions', removals: true },
+    );
+    await resetInheritedPasswords(client, { plan, dir, now, signal: late }, outcome.change, removed);
+    return outcome;
+  };
+  const outcome = await withRootClient(plan, dir, (client) =>
+    withTimeout(timeoutMs, signal, (late) => reconcile(client, late)),
+  ).catch((error: unknown) => {
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
+    return undefined;
+  });
+  const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(job, view);
+  if (outcome === undefined) return { ...failed, revoked, list };
+  const { store, records } = outcome.facts;
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  // A store without users is waiting for `quorate bootstrap`.
+  const missing = store.users.size === 0 ? [] : [...planned].filter((name) => !store.users.has(name));
+  const signedOut = view.renewable.filter(
+    ({ name, account }) => account !== undefined && !planned.has(name) && !records?.has(name),
+  );
+  const signInOf = (portal: typeof plan.portal) => [portal?.signIn?.roles, portal?.signIn?.blocked];
+  const signedIn = outcome.change.users.filter(
+    ({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined,
+  );
+  const known = new Set([...signedIn, ...signedOut, ...removed].map(({ name }) => name));
+  return {
+    ...summarize(outcome),
+    reached: true,
+    unchecked: false,
+    missing,
+    unknownToPortal: await unknownToPortal(job, view, missing),
+    signedOut: [...new Set(signedOut.map(({ name }) => name))],
+    revoked,
+    list,
+    unknownBlocked: plan.portal?.signIn?.blocked?.filter((name) => !known.has(name)) ?? [],
+    signInUnapplied: signedIn.length > 0 && !isDeepStrictEqual(signInOf(applied), signInOf(plan.portal)),
+    signInOutdated: view.signInOutdated,
+  };
+}
+
+function summarize({ change, facts, expired }: AccessOutcome) {
+  const steps = flattenPhases(change.phases);
+  const changed = new Set(steps.flatMap((step) => ('user' in step ? step.user : [])));
+  const [regrouped, overdue] = [change.decisions, expired].map((events) => new Set(events.map(({ user }) => user)));
+  const others = change.users.filter(({ name }) => changed.has(name) && !overdue?.has(name));
+  const signedIn = change.users.flatMap(
+    ({ name, claim }) => (claim?.owner === 'sign-in' && facts.records?.get(name)) || [],
+  );
+  return {
+    expired,
+    cameBack: steps.flatMap((step) => (step.does === 'delete-user' ? step.user : [])),
+    inherited: others.flatMap(({ name, claim, removal }) =>
+      claim?.owner === 'plan' && removal !== undefined ? name : [],
+    ),
+    caughtUp: others.flatMap((user) => (isOfPortal(user) && user.isBehind ? user.name : [])),
+    groupRoles: signedIn.filter(({ name }) => regrouped?.has(name)),
+    unknownGroups: signedIn.flatMap(({ name, groups, isStale }) =>
+      groups === undefined && isStale !== true ? name : [],
+    ),
+  };
+}
+
+/** A removed user who has got a certificate from `quorate cert issue` since then stays in the store. */
+async function withoutReadmitted(
+  job: UserJob,
+  removed: readonly RemovedUser[],
+  { issued }: PortalView,
+): Promise<readonly RemovedUser[]> {
+  if (!removed.some(({ fromStore }) => fromStore)) return removed;
+  const ofPortal = new Set(issued.map(({ serial }) => serial));
+  return withDirLedger(job, (ledger) =>
+    removed.map((user) => {
+      const valid = user.fromStore ? validUserCertificates(ledger, { name: user.name, plan: job.plan }, job.now) : [];
+      return valid.some(({ at, serial }) => at > user.at && !ofPortal.has(serial))
+        ? { ...user, fromStore: false }
+        : user;
+    }),
+  );
+}
+
+async function unknownToPortal(job: UserJob, view: PortalView, missing: readonly string[]): Promise<string[]> {
+  const { plan, now } = job;
+  const open = (view.store?.invitations ?? []).filter(({ state }) => state !== 'joined');
+  const known = new Set([...view.renewable, ...open].map(({ name }) => name));
+  const invited = [...invitedUsersOf(plan).map(({ name }) => name), ...approvedUsers(view.history).keys()];
+  const names = invited.filter((name) => !known.has(name));
+  if (names.length === 0 || !view.journalRead) return [];
+  return withDirLedger(job, (ledger) =>
+    names.filter((name) => missing.includes(name) || validUserCertificates(ledger, { name, plan }, now).length > 0),
+  );
+}

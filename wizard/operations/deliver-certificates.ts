@@ -1,0 +1,78 @@
+import type { RevocationResult } from '../certificates/revoking.js';
+import { command } from '../errors/hints.js';
+import type { Plan } from '../plan/plan.js';
+import type { PendingChange } from '../runtime/runtime.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { pluralize } from '../util/format.js';
+import type { Session } from '../workspace/session.js';
+import type { Workspace } from '../workspace.js';
+import { openWorkspace } from '../workspace.js';
+
+const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
+  pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
+
+/** The prompts of the commands in which the user has declined an upload, so that they ask only once. */
+const declined = new WeakSet<Session['confirm']>();
+
+async function mayUpload(workspace: Workspace, names: readonly string[]): Promise<boolean> {
+  if (declined.has(workspace.confirm)) return false;
+  const isAgreed = await workspace.runtime.driver.confirmChange(workspace, names);
+  if (!isAgreed) declined.add(workspace.confirm);
+  return isAgreed;
+}
+
+/** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
+export async function uploadCertificates(session: Session, plan: Plan): Promise<void> {
+  const workspace = openWorkspace(session, plan);
+  const names = membersWith(await workspace.runtime.driver.pendingChanges(session.dir), 'certificates');
+  if (names.length > 0 && (await mayUpload(workspace, names))) {
+    const { deliverChanges } = await import('../rollout/deliver.js');
+    const uploads =
+      (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
+    session.report.endProgress();
+    if (uploads.length > 0)
+      session.report.done(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
+  }
+  await printPendingHostChanges(session, plan);
+}
+
+/**
+ * Uploads the revocation list where that is confirmed, so that members can be tried with it.
+ * @returns the failure of the upload, which the caller throws after it has reported the rest
+ */
+export async function deliverRevocations(session: Session, plan: Plan): Promise<Error | undefined> {
+  try {
+    await uploadCertificates(session, plan);
+    return undefined;
+  } catch (error) {
+    if (session.signal.aborted || !(error instanceof Error)) throw error;
+    return error;
+  }
+}
+
+export async function printPendingHostChanges({ report, dir }: Session, plan: Plan): Promise<void> {
+  const pending = await runtimeFor(plan).driver.pendingChanges(dir);
+  const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
+  if (certificates.length > 0)
+    report.warnOnce(
+      `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`,
+    );
+  if (settings.length > 0) report.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);
+}
+
+/** Says what was done with the revocation list, and what to copy to other hosts. */
+export async function describeCrlDistribution(
+  plan: Plan,
+  dir: string,
+  { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,
+): Promise<readonly string[]> {
+  const made = listed === undefined ? [] : [`the revocation list has ${pluralize(listed, 'entry', 'entries')}`];
+  if (delivered.length === 0) return made;
+  return [
+    ...made,
+    ...(await runtimeFor(plan).driver.describeCrlCopies(
+      dir,
+      delivered.map(({ member }) => member),
+    )),
+  ];
+}

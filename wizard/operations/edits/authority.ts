@@ -1,0 +1,63 @@
+// Edits of `pki` that only a new CA puts into effect.
+
+import { join } from 'node:path';
+import type { AuthorityChain, Certificate } from '#pki';
+import { authorityState, parseSubtree, permittedSubtreeIds, subtreeId } from '#pki';
+import { authorityArtifact } from '../../artifacts/desired.js';
+import { hasOwnRoot } from '../../certificates/ca-checks.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { readRotationStage } from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace.js';
+import type { Change } from './change.js';
+import { manualChange, refusedChange } from './change.js';
+
+const rotationHint = ({ pki }: Plan): string =>
+  `set it back, or replace the CA: ${command(pki.authority === 'offline-root' ? 'cert ca-request' : 'cert rotate-ca')}`;
+
+const idsOf = (names: readonly string[]): string[] => names.flatMap((name) => parseSubtree(name) ?? []).map(subtreeId);
+
+/**
+ * A CA permits the plan's list, and the names that the members had when it was created. Members come and go without a
+ * new CA, so a name that it has issued a certificate for is not a difference.
+ */
+async function hasPlannedConstraints({ plan, dir, now }: Workspace, certificate: Certificate): Promise<boolean> {
+  const { nameConstraints = false } = plan.pki;
+  const present = permittedSubtreeIds(certificate);
+  if (nameConstraints === false) return present.length === 0;
+  const listed = nameConstraints === true ? [] : idsOf(nameConstraints);
+  if (present.length === 0 || listed.some((id) => !present.includes(id))) return false;
+  const planned = (authorityArtifact(plan).permitted ?? []).map(subtreeId);
+  const surplus = present.filter((id) => !planned.includes(id));
+  if (surplus.length === 0) return true;
+  const issued = await withDirLedger({ dir }, (ledger) =>
+    idsOf([...ledger.select({ now: now() })].flatMap(({ names }) => names)),
+  );
+  return surplus.every((id) => issued.includes(id));
+}
+
+/** The plan describes only a CA that Quorate has created: an imported one has whatever its issuer chose. */
+async function compareOwnAuthority(workspace: Workspace, chain: AuthorityChain): Promise<Change[]> {
+  const { plan, dir } = workspace;
+  if (!(await hasOwnRoot(dir, chain))) return [];
+  const changes: Change[] = [];
+  if (plan.pki.authority === 'root' && chain.issuers.length > 0)
+    changes.push(manualChange('plan', 'pki.authority', 'the present CA is an intermediate CA', rotationHint(plan)));
+  if (!(await hasPlannedConstraints(workspace, chain.certificate)))
+    changes.push(manualChange('plan', 'pki.nameConstraints', 'differs from the present CA', rotationHint(plan)));
+  return changes;
+}
+
+export async function listAuthorityChanges(workspace: Workspace): Promise<readonly Change[]> {
+  const { plan, dir } = workspace;
+  const ca = await authorityState(join(dir, pkiFolder));
+  if (ca.state !== 'whole' || (await readRotationStage(dir)) === 'both-trusted') return [];
+  if (plan.pki.authority !== 'root' && ca.issuers.length === 0)
+    return [refusedChange('pki.authority', 'the present CA is a root CA', rotationHint(plan))];
+  const changes = await compareOwnAuthority(workspace, ca);
+  if (plan.pki.key !== undefined && plan.pki.key !== ca.keyUri)
+    changes.push(manualChange('plan', 'pki.key', 'the present CA has another key', rotationHint(plan)));
+  return changes;
+}

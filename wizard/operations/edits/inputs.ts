@@ -1,0 +1,89 @@
+// Edits for which the file phase would stop halfway, because it lacks a file or may not issue a certificate.
+
+import { join, resolve } from 'node:path';
+import { authorityState, constraintFindings, fitToConstraints, pathExists } from '#pki';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
+import type { ApplyStep } from '../../artifacts/apply.js';
+import { requestMissing } from '../../artifacts/kinds/certificate.js';
+import { checkKeyPair } from '../../artifacts/kinds/copy.js';
+import { requirePeerDomainKept } from '../../artifacts/members.js';
+import { readPortalFile } from '../../artifacts/portal.js';
+import { WizardError } from '../../errors/errors.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import type { PortalSettings } from '../../plan/plan.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import type { Change } from './change.js';
+import { refusedChange } from './change.js';
+
+const refusalOf = (field: string, { message, hint = '' }: WizardError): Change[] => [
+  refusedChange(field, message, hint),
+];
+
+/** Runs a check of the file phase in advance. */
+async function refuseUnless(field: string, check: () => Promise<void>): Promise<Change[]> {
+  try {
+    await check();
+    return [];
+  } catch (error) {
+    if (!(error instanceof WizardError)) throw error;
+    return refusalOf(field, error);
+  }
+}
+
+async function findUnusableInput(dir: string, { artifact }: ApplyStep): Promise<Change[]> {
+  if (artifact.kind === 'certificate' && !(await pathExists(join(dir, artifact.csrPath)))) {
+    const user = artifact.request.commonName;
+    return refusalOf(`key of user ${user}`, requestMissing(user, join(dir, artifact.csrPath)));
+  }
+  if (artifact.kind !== 'copy' || artifact.keyPair === undefined) return [];
+  const { path, keyPair } = artifact;
+  const field = path === keyPair.key.path ? 'portal.key' : 'portal.certificate';
+  return refuseUnless(field, () => checkKeyPair(dir, keyPair));
+}
+
+async function findForbiddenNames(dir: string, steps: readonly ApplyStep[]): Promise<Change[]> {
+  const ca = await authorityState(join(dir, pkiFolder));
+  if (ca.state !== 'whole') return [];
+  return steps.flatMap(({ artifact }) => {
+    if (!('request' in artifact)) return [];
+    const findings = constraintFindings(fitToConstraints(artifact.request, ca), ca);
+    return findings.map(({ reason, hint = '' }) => refusedChange(artifact.title, reason, hint));
+  });
+}
+
+/** The files that are copied for the portal, by field. */
+const originalsOf = ({ certificate, key, signIn, jobs = [] }: Partial<PortalSettings> = {}) => ({
+  'portal.certificate': certificate,
+  'portal.key': key,
+  'portal.signIn.secretFile': signIn?.secretFile,
+  'portal.signIn.caFile': signIn?.caFile,
+  ...Object.fromEntries(jobs.map(({ caFile }, at) => [`portal.jobs[${at}].caFile`, caFile])),
+});
+
+/** An original may be deleted once it is copied. A new path has to exist, or the portal would keep the former file. */
+async function findMissingOriginals({ plan, dir }: Workspace): Promise<Change[]> {
+  if (plan.portal === undefined) return [];
+  const folder = await findExistingPortalFolder(plan, dir);
+  const written = folder === undefined ? undefined : await readPortalFile(folder).catch(() => undefined);
+  const copied = Object.values(originalsOf(written));
+  const missing = await mapConcurrent(Object.entries(originalsOf(plan.portal)), async ([field, path]) => {
+    if (path === undefined || copied.includes(path) || (await pathExists(resolve(dir, path)))) return [];
+    return [
+      refusedChange(field, `there is no file ${resolve(dir, path)}`, 'create it, or correct the path in the plan'),
+    ];
+  });
+  return missing.flat();
+}
+
+/** @param steps the pending files */
+export async function findRefusedInputs(workspace: Workspace, steps: readonly ApplyStep[]): Promise<readonly Change[]> {
+  const { plan, dir } = workspace;
+  if (steps.length === 0) return [];
+  return [
+    ...(await refuseUnless('pki.peerDomain', () => requirePeerDomainKept(plan, dir))),
+    ...(await findForbiddenNames(dir, steps)),
+    ...(await findMissingOriginals(workspace)),
+    ...(await mapConcurrent(steps, (step) => findUnusableInput(dir, step))).flat(),
+  ];
+}

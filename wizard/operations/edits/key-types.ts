@@ -1,0 +1,107 @@
+// Edits of `keyType`. An apply never replaces a key, so they are left to a CA rotation or `cert renew --new-key`.
+
+import { join } from 'node:path';
+import { authorityState, certificateKeyType, type KeyType, readCertificates } from '#pki';
+import { hasOwnRoot } from '../../certificates/ca-checks.js';
+import { command, renderCommand } from '../../errors/hints.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { worksWithKey } from '../../plan/cipher-suites.js';
+import { kitUsersOf, type Plan } from '../../plan/plan.js';
+import { withDirLedgers } from '../../workspace/authority.js';
+import { kitFiles, memberFiles, memberFolder, pkiFolder } from '../../workspace/layout.js';
+import { readRotationStage } from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace.js';
+import type { Change } from './change.js';
+import { manualChange, refusedChange } from './change.js';
+
+/** With more, the hint renews all certificates. */
+const maxNamed = 10;
+
+interface PlannedKey {
+  /** A member or a user. */
+  readonly name: string;
+  readonly certificatePath: string;
+  readonly planned: KeyType;
+}
+
+interface OutdatedKey extends PlannedKey {
+  readonly present: KeyType;
+  readonly serial: string;
+}
+
+const memberKeys = ({ members, pki }: Plan): PlannedKey[] =>
+  members.flatMap(({ name, keyType = pki.keyType }) =>
+    [memberFiles.serverCertificate, memberFiles.peerCertificate].map((file) => ({
+      name,
+      certificatePath: join(memberFolder(name), file),
+      planned: keyType,
+    })),
+  );
+
+const userKeys = (plan: Plan): PlannedKey[] =>
+  kitUsersOf(plan)
+    .filter(({ key }) => key === undefined)
+    .map(({ name, keyType = plan.pki.keyType }) => ({
+      name,
+      certificatePath: kitFiles(name).certificate,
+      planned: keyType,
+    }));
+
+/** Omits revoked certificates, because renewing one by name would restore its access. */
+async function findOutdatedKeys(dir: string, keys: readonly PlannedKey[]): Promise<readonly OutdatedKey[]> {
+  const found = await mapConcurrent(keys, async (key) => {
+    const [certificate] = await readCertificates(join(dir, key.certificatePath)).catch(() => []);
+    if (certificate === undefined) return [];
+    const present = certificateKeyType(certificate);
+    return present === undefined || present === key.planned ? [] : [{ ...key, present, serial: certificate.serial }];
+  });
+  const outdated = found.flat();
+  if (outdated.length === 0) return [];
+  return withDirLedgers({ dir }, (ledgers) =>
+    outdated.filter(({ serial }) => !ledgers.some((ledger) => ledger.revocationOf(serial))),
+  );
+}
+
+function describeKeys(keys: readonly OutdatedKey[]): { readonly owners: string; readonly renewal: string } {
+  const names = [...new Set(keys.map(({ name }) => name))];
+  const isShort = names.length <= maxNamed;
+  return {
+    owners: isShort ? names.join(', ') : `${names.length} members and users`,
+    renewal: renderCommand(['cert', 'renew', ...(isShort ? names : ['--all']), '--new-key']),
+  };
+}
+
+/** The checks of the plan compare the suites with the planned key types only. */
+function findUnusableSuites({ cluster: { cipherSuites } }: Plan, ofMembers: readonly OutdatedKey[]): Change[] {
+  const unusable = ofMembers.filter(({ present }) => cipherSuites?.every((suite) => !worksWithKey(suite, present)));
+  if (unusable.length === 0) return [];
+  const { owners, renewal } = describeKeys(unusable);
+  const hint = `apply suites for both key types first, then replace the keys: ${renewal}`;
+  return [refusedChange('cluster.cipherSuites', `none works with the present keys of ${owners}`, hint)];
+}
+
+/** The plan describes only a CA that Quorate has created: an imported one has whatever its issuer chose. */
+async function findOutdatedCa({ pki }: Plan, dir: string): Promise<Change | undefined> {
+  const ca = await authorityState(join(dir, pkiFolder));
+  const present = ca.state === 'whole' && (await hasOwnRoot(dir, ca)) ? certificateKeyType(ca.certificate) : undefined;
+  if (present === undefined || present === pki.keyType) return undefined;
+  const token = pki.key === undefined ? '' : 'set pki.key to a new key, then ';
+  const hint = `to replace the CA and the keys below it: ${token}${command('cert rotate-ca')}`;
+  return manualChange('plan', 'pki.keyType', `the present CA has a key of type ${present}`, hint);
+}
+
+export async function listKeyTypeChanges({ plan, dir, runtime }: Workspace): Promise<readonly Change[]> {
+  // The keys of an adopted cluster were not created from the plan.
+  if (!runtime.layout.hasMemberFiles) return [];
+  const ofMembers = await findOutdatedKeys(dir, memberKeys(plan));
+  const refused = findUnusableSuites(plan, ofMembers);
+  // A rotation replaces the keys of another type.
+  if ((await readRotationStage(dir)) !== 'none') return refused;
+  const ofCa = await findOutdatedCa(plan, dir);
+  if (ofCa !== undefined) return [...refused, ofCa];
+  const outdated = [...ofMembers, ...(await findOutdatedKeys(dir, userKeys(plan)))];
+  if (outdated.length === 0) return [];
+  const { owners, renewal } = describeKeys(outdated);
+  const hint = `to replace them: ${renewal}`;
+  return [...refused, manualChange('plan', 'keyType', `the keys of ${owners} have another type`, hint)];
+}

@@ -1,0 +1,67 @@
+// Edits after which client kits that were handed out no longer reach a member.
+
+import { join } from 'node:path';
+import { readCertificates } from '#pki';
+import { memberAltNames } from '../../artifacts/members.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
+import type { Member } from '../../plan/plan.js';
+import { clientUrl } from '../../plan/plan.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
+import { memberFiles, memberFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { listEntryOf } from '../member-state/live.js';
+import { withWrittenAddress } from '../member-state/written.js';
+import type { Change } from './change.js';
+import { automaticChange } from './change.js';
+
+/** The names in the member's server certificate that the plan no longer has. */
+async function findDroppedNames(
+  { plan, dir }: Workspace,
+  member: Member,
+  advertised: string,
+): Promise<readonly string[]> {
+  const path = join(dir, memberFolder(member.name), memberFiles.serverCertificate);
+  const [certificate] = await readCertificates(path).catch(() => []);
+  if (certificate === undefined) return [];
+  const planned = memberAltNames(plan, member, 'server').map(canonicalHost);
+  const present = [advertised, ...certificate.names.map(({ value }) => value)].map(canonicalHost);
+  return [...new Set(present)].filter((name) => !planned.includes(name));
+}
+
+/** Kits have the URL that the member advertised when they were written. */
+async function findLockout(workspace: Workspace, member: Member, { list = [] }: LiveMembers): Promise<Change[]> {
+  const { name, clientPort } = member;
+  const listed = listEntryOf(list, member)?.clientUrls ?? [];
+  // An adopted member may advertise 0.0.0.0 or localhost. Its kits have the address at which it was reached.
+  const isAdopted = (await adoptedMembers(workspace.dir))?.has(name) === true;
+  const isUsable = (host: string): boolean => !isUnspecified(host) && !(isAdopted && isLoopback(host));
+  const [only] = listed.length === 1 ? listed.filter((each) => isUsable(hostOfUrl(new URL(each)))) : [];
+  const url = new URL(only ?? clientUrl(await withWrittenAddress(workspace.dir, member)));
+  const change = automaticChange('member', 'change', `address of ${name}`, `clients connect to ${clientUrl(member)}`);
+  const resend = 'send the users their updated kits';
+  // Certificates always have the loopback addresses, and may keep others, but the member listens on only one.
+  const hasLeftAddress =
+    member.listen === undefined &&
+    [member.host, hostOfUrl(url)].every(isIpAddress) &&
+    canonicalHost(member.host) !== canonicalHost(hostOfUrl(url));
+  if (httpsPortOf(url) !== clientPort || hasLeftAddress)
+    return [
+      {
+        ...change,
+        warning: `existing client kits will be locked out of ${name}, because they use ${url.origin}: ${resend}`,
+      },
+    ];
+  const dropped = (await findDroppedNames(workspace, member, hostOfUrl(url))).join(', ');
+  if (dropped === '') return [];
+  const warning = `existing client kits that use ${dropped} will be locked out of ${name}: keep addresses: [${dropped}] in its entry, or ${resend}`;
+  return [{ ...change, warning }];
+}
+
+export async function findLockouts(workspace: Workspace, live: LiveMembers): Promise<readonly Change[]> {
+  const { plan, dir, runtime } = workspace;
+  const hasRun = live.serving.length > 0 || (await runtime.driver.startedMembers(dir)).length > 0;
+  if (!hasRun || !runtime.layout.hasMemberFiles) return [];
+  return (await mapConcurrent(plan.members, (member) => findLockout(workspace, member, live))).flat();
+}

@@ -1,0 +1,88 @@
+// Refuses moves to new addresses during which the members would reject each other.
+//
+// Members move one at a time. Until the last one has, each connects to its peers from both its old and its new address,
+// and a peer compares that address with its certificate.
+
+import { command } from '../../errors/hints.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { canonicalHost, hostOfUrl, isIpAddress } from '../../plan/address.js';
+import { type Member, peerHostOf, uncertifiedAddresses } from '../../plan/plan.js';
+import { resolveHost } from '../../runtime/ssh/survey.js';
+import { tlsHandshake } from '../../client/handshake.js';
+import type { Workspace } from '../../workspace.js';
+import { type Change, refusedChange } from './change.js';
+import { type LiveMembers, listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { readWrittenMember } from '../member-state/written.js';
+
+interface Move {
+  readonly member: Member;
+  /** With the addresses at which it runs. */
+  readonly present: Member;
+}
+
+const isSameHost = (one: string, other: string): boolean => canonicalHost(one) === canonicalHost(other);
+
+/** A name for the same address is no move. */
+async function isOtherAddress(before: string, after: string): Promise<boolean> {
+  if (isSameHost(before, after)) return false;
+  const [old, planned] = await Promise.all([resolveHost(before), resolveHost(after)]);
+  return !old.some((address) => planned.includes(address));
+}
+
+/** Spares most commands the requests to the members. */
+async function countEditedMembers({ plan, dir }: Workspace): Promise<number> {
+  const edited = await mapConcurrent(plan.members, async (member) => {
+    const url = (await readWrittenMember(dir, member.name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS') ?? '';
+    return URL.canParse(url) && !isSameHost(hostOfUrl(new URL(url)), peerHostOf(member));
+  });
+  return edited.filter(Boolean).length;
+}
+
+/** Only members that serve count: those that have lost their old addresses are restarted together. */
+async function findMoves({ plan }: Workspace, { serving, list = [] }: LiveMembers): Promise<readonly Move[]> {
+  const moves = await mapConcurrent(plan.members, async (member) => {
+    const host = serving.find((each) => each.member.name === member.name)?.member.host;
+    const [url] = listEntryOf(list, member)?.peerUrls ?? [];
+    if (host === undefined || url === undefined) return [];
+    const peerHost = hostOfUrl(new URL(url));
+    const isMoved = await isOtherAddress(peerHost, peerHostOf(member));
+    return isMoved ? [{ member, present: { ...member, host, peerHost } }] : [];
+  });
+  return moves.flat();
+}
+
+/** The peer port may be out of reach, but `addresses` are in both of its certificates. */
+async function servesNewAddress({ signal }: Workspace, { member, present }: Move): Promise<boolean> {
+  const address = peerHostOf(member);
+  const [leaf] = (await tlsHandshake({ endpoint: { host: present.host, port: present.clientPort }, signal })).chain;
+  if (leaf === undefined) return true;
+  return (isIpAddress(address) ? leaf.checkIP(address) : leaf.checkHost(address)) !== undefined;
+}
+
+function refuseMove({ plan }: Workspace, { member, present }: Move, lacking: string, hint: string): Change {
+  const field = member.peerHost === undefined && member.host !== present.host ? 'host' : 'peerHost';
+  const why = `the other members would reject ${member.name} while they move, because its certificates lack ${lacking}`;
+  return refusedChange(`members[${plan.members.indexOf(member)}].${field}`, why, hint);
+}
+
+async function checkMove(workspace: Workspace, move: Move, isManaged: boolean): Promise<readonly Change[]> {
+  const { member, present } = move;
+  const dropped = uncertifiedAddresses(member, present).join(', ');
+  if (dropped !== '') {
+    const hint = `add ${dropped} to the addresses of ${member.name} in the plan, until all members have moved`;
+    return [refuseMove(workspace, move, dropped, hint)];
+  }
+  // A rollout uploads the certificates to all hosts before it restarts a member.
+  if (isManaged || (await servesNewAddress(workspace, move))) return [];
+  const address = peerHostOf(member);
+  const hint = `undo the move, add ${address} to the addresses of ${member.name}, run ${command('apply --live')}, and install the new files on all hosts; then move the members`;
+  return [refuseMove(workspace, move, address, hint)];
+}
+
+export async function findUnpreparedMoves(workspace: Workspace, live?: LiveMembers): Promise<readonly Change[]> {
+  if ((await countEditedMembers(workspace)) < 2) return [];
+  const moves = await findMoves(workspace, live ?? (await observeLiveMembers(workspace)));
+  if (moves.length < 2) return [];
+  const isManaged = await workspace.runtime.driver.isManaged(workspace.dir);
+  return (await mapConcurrent(moves, (move) => checkMove(workspace, move, isManaged))).flat();
+}

@@ -1,0 +1,148 @@
+// Edits of the plan that can't be applied to a cluster that exists.
+
+import { join } from 'node:path';
+import { authorityState, listSubfolders } from '#pki';
+import { authorityArtifact } from '../../artifacts/desired.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import type { Plan } from '../../plan/plan.js';
+import { peerUrl } from '../../plan/plan.js';
+import type { ClusterIdentity } from '../../runtime/runtime.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { membersFolder, pkiFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { findUnpreparedMoves } from './moves.js';
+import { unplannedMembersHint } from '../member-state/unplanned.js';
+import { readWrittenMember } from '../member-state/written.js';
+import type { Change } from './change.js';
+import { refusedChange } from './change.js';
+
+const identityFields = ['name', 'engine', 'run', 'instance'] as const;
+
+/**
+ * What the cluster was started as, as far as that still binds the plan. Stopped local members are bound only to their
+ * name, because a snapshot moves their data to another engine or to servers.
+ */
+async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
+  const { plan, dir } = workspace;
+  const written = (await mapConcurrent(plan.members, ({ name }) => readWrittenMember(dir, name))).find(Boolean);
+  if (written === undefined) return {};
+  const { run, variables } = written;
+  const { driver } = runtimeFor({ ...plan, cluster: { ...plan.cluster, run } });
+  const name = await nameInUse(workspace, variables.get('ETCD_INITIAL_CLUSTER_TOKEN'));
+  const engine = variables.has('ETCD_INITIAL_ACCESS_FILE') ? 'included' : 'etcd';
+  const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
+  if (changedFields(plan, identity).length === 0) return identity;
+  // Released versions wrote such edits to DIR, so the hosts know better.
+  if (await driver.isDeployed(dir)) return { ...identity, ...(await driver.installedAs?.(workspace)) };
+  // Another tool may take over the members that Quorate has not started.
+  if (!workspace.runtime.layout.hasMemberFiles && run !== 'local') return {};
+  if ((await driver.foreignMembers(dir)).length > 0) return {};
+  if ((await observeLiveMembers(workspace)).serving.length > 0) return identity;
+  return (await driver.inPlace?.hasData(dir)) ? { name } : {};
+}
+
+/** Released versions wrote a new name into the members' files. The CA still has the name that it can be set back to. */
+async function nameInUse({ plan, dir }: Workspace, written: string | undefined): Promise<string | undefined> {
+  if (written === plan.cluster.name) return written;
+  const ca = await authorityState(join(dir, pkiFolder));
+  const isOriginal = ca.state === 'whole' && ca.certificate.commonName === authorityArtifact(plan).commonName;
+  return isOriginal ? plan.cluster.name : written;
+}
+
+const changedFields = ({ cluster }: Plan, identity: ClusterIdentity) =>
+  identityFields.filter((field) => identity[field] !== undefined && identity[field] !== (cluster[field] ?? ''));
+
+export async function findIdentityChanges(workspace: Workspace): Promise<readonly Change[]> {
+  const identity = await readIdentity(workspace);
+  const stop = identity.run === 'local' ? command('down') : command('deploy --remove');
+  return changedFields(workspace.plan, identity).map((field) => {
+    const before = identity[field];
+    const undo = before === '' ? 'delete it from the plan' : `set it back to ${before}`;
+    const way =
+      field === 'name'
+        ? 'for another name, set up a new cluster and restore a snapshot there'
+        : `to change it after that: ${command('snapshot save FILE')}, ${stop}, then edit the plan and restore the snapshot`;
+    const was = before === '' ? `without an ${field}` : `with ${field}: ${before}`;
+    return refusedChange(
+      `cluster.${field}`,
+      `can't be changed, because the cluster was started ${was}`,
+      `${undo}; ${way}`,
+    );
+  });
+}
+
+/** The name is in the member's data and certificates. */
+async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | undefined): Promise<readonly Change[]> {
+  const formerNames = await listFormerMembers(plan, dir);
+  const former = await mapConcurrent(formerNames, async (name) => ({
+    name,
+    peerUrls: [(await readWrittenMember(dir, name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS')],
+  }));
+  const known = live?.list ?? former;
+  return plan.members.flatMap((member, at) => {
+    const before = known.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)))?.name;
+    if (!before || before === member.name) return [];
+    const hint = `set it back to ${before}; after that, for another name, run ${command('member remove', before)} and add ${member.name} to the plan`;
+    return refusedChange(
+      `members[${at}].name`,
+      `the member at ${peerUrl(member)} is ${before}, and can't be renamed`,
+      hint,
+    );
+  });
+}
+
+/** The members that have run and still have files in DIR, but are not in the plan. */
+async function listFormerMembers(plan: Plan, dir: string): Promise<readonly string[]> {
+  const names = await listSubfolders(join(dir, membersFolder));
+  const others = names.filter((name) => !plan.members.some((member) => member.name === name));
+  const members = others.map((name) => ({ name, host: '', clientPort: 0, peerPort: 0, addresses: [] }));
+  return members.length === 0 ? [] : runtimeFor({ ...plan, members }).driver.startedMembers(dir);
+}
+
+/** An old revision of the plan looks the same as a member that was deleted on purpose, so it is never removed. */
+export async function findMissingMembers(
+  { plan, dir, runtime }: Workspace,
+  { list }: LiveMembers,
+): Promise<readonly Change[]> {
+  const unplanned = list?.filter(
+    (entry) => entry.name !== '' && !plan.members.some((member) => listEntryOf(list, member) === entry),
+  );
+  const names = unplanned?.map(({ name }) => name) ?? (await listFormerMembers(plan, dir));
+  return names.map((name) => {
+    const hint = runtime.layout.hasMemberFiles
+      ? `put its entry back; to remove it from the cluster and the plan: ${command('member remove', name)}`
+      : unplannedMembersHint(plan);
+    return {
+      ...refusedChange('members', `the cluster has the member ${name}, which the plan lacks`, hint),
+      action: 'remove',
+    };
+  });
+}
+
+/** The edits that every command refuses to apply. */
+export async function findRefusedEdits(workspace: Workspace, live?: LiveMembers): Promise<readonly Change[]> {
+  const ofMembers = workspace.runtime.layout.hasMemberFiles
+    ? [...(await findRenamedMembers(workspace, live)), ...(await findUnpreparedMoves(workspace, live))]
+    : [];
+  return [...(await findIdentityChanges(workspace)), ...ofMembers];
+}
+
+/** @throws WizardError `plan-refused` if any of these changes is refused */
+export function throwRefusals(changes: readonly Change[]): void {
+  const refused = changes.filter(({ outcome }) => outcome === 'refused');
+  if (refused.length === 0) return;
+  const lines = refused.map(({ subject, effect }) => `\n  ${subject}: ${effect}`).join('');
+  throw new WizardError('plan-refused', `the plan can't be applied; nothing was changed:${lines}`, {
+    fields: refused.map(({ subject }) => subject),
+    hint: [...new Set(refused.map(({ hint }) => hint))].join('\n'),
+  });
+}
+
+/** Any command that writes files would write the new name into them. @throws WizardError `plan-refused` */
+export async function refuseRenamedCluster(workspace: Workspace): Promise<void> {
+  throwRefusals((await findIdentityChanges(workspace)).filter(({ subject }) => subject === 'cluster.name'));
+}

@@ -1,0 +1,139 @@
+import { join } from 'node:path';
+import { type Certificate, listFolder, readText, readTextIfPresent } from '#pki';
+import {
+  alertRules,
+  type MonitoredCluster,
+  monitoringFileHeader,
+  monitoringFiles,
+  prometheusConfiguration,
+  renderDashboard,
+} from '#templates';
+import type { ExportedFile } from '../../certificates/export/formats.js';
+import { writeExport } from '../../certificates/export/write.js';
+import { issueAdHocCertificate } from '../../certificates/issue-one.js';
+import { type ManagedCertificate, readManagedCertificates } from '../../certificates/managed.js';
+import { renewManagedCertificates } from '../../certificates/renew.js';
+import { parseIssueArguments } from '../../certificates/single-request.js';
+import { WizardError } from '../../errors/errors.js';
+import { command, renderHint, withDir } from '../../errors/hints.js';
+import { urlHost } from '../../plan/address.js';
+import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
+import { commonLayout } from '../../runtime/host-layout.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { openDirAuthority } from '../../workspace/authority.js';
+import { issuedFolder, kitFiles } from '../../workspace/layout.js';
+import { withDirOwnership } from '../../workspace/ownership.js';
+import type { Session } from '../../workspace/session.js';
+import { startPortalHint } from './services.js';
+
+// Files for Prometheus and Grafana.
+
+const profile = 'metrics-client';
+/** Without `.crt` and `.key`. */
+const certificateName = join(issuedFolder(profile), 'metrics');
+
+/** The port of Prometheus' node exporter. */
+const nodePort = 9100;
+
+interface MonitoringOptions extends Pick<Session, 'dir' | 'passphrases' | 'now' | 'signal'> {
+  /** Absolute, outside DIR. */
+  readonly folder: string;
+}
+
+/**
+ * Writes what Prometheus and Grafana need, with a client certificate, which is renewed by each run.
+ * @returns the paths, and when the certificate expires
+ * @throws WizardError `files-refused` if there are other files with these names · PkiError
+ */
+export async function writeMonitoringFiles(
+  plan: Plan,
+  options: MonitoringOptions,
+): Promise<{ readonly files: readonly string[]; readonly notAfter: Date }> {
+  const { dir, folder } = options;
+  await refuseOthers(folder, plan);
+  const { notAfter } = await freshCertificate(options, plan);
+  const files = await filesFor(monitoredOf(plan, dir, notAfter), dir);
+  const write = () => writeExport(files, { out: folder, single: false, force: true, dir });
+  return { files: await withDirOwnership(folder, write), notAfter };
+}
+
+/**
+ * Overwrites files only if an earlier run wrote the configuration beside them.
+ * @throws WizardError `files-refused` if there are others with these names
+ */
+async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
+  const configuration = await readTextIfPresent(join(folder, monitoringFiles.configuration));
+  if (configuration?.startsWith(monitoringFileHeader) === true) return;
+  const names = await listFolder(folder);
+  const others = Object.values(monitoringFiles).filter((name) => names.includes(name));
+  if (others.length === 0) return;
+  const hint = `choose a folder of its own: ${command('monitoring', join(folder, cluster.name))}`;
+  const what = `${folder} has other files with the names ${others.join(', ')}`;
+  throw new WizardError('files-refused', what, { folder, others, hint });
+}
+
+/**
+ * The certificate with which Prometheus reads metrics. Each run renews it for the same key, so that the same command helps when it is
+ * about to expire and when the CA was replaced.
+ */
+async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
+  const { dir, now } = options;
+  const find = async (): Promise<ManagedCertificate | undefined> =>
+    (await readManagedCertificates(plan, dir, now())).find(
+      ({ artifact }) => artifact.path === `${certificateName}.crt`,
+    );
+  const held = await find();
+  if (held === undefined) await issue(options, plan);
+  else await renewManagedCertificates({ ...options, held: [held], days: undefined, newKey: false, progress: () => {} });
+  const { certificate } = (await find()) ?? {};
+  if (certificate !== undefined) return certificate;
+  throw new WizardError('files-refused', `${join(dir, certificateName)}.crt can't be read`, {});
+}
+
+async function issue(options: MonitoringOptions, plan: Plan): Promise<void> {
+  const { dir, now } = options;
+  const request = parseIssueArguments({ profile }, plan);
+  const authority = await openDirAuthority(options);
+  await withDirOwnership(dir, () =>
+    issueAdHocCertificate({ authority, request, folder: join(dir, issuedFolder(profile)), now: now() }).finally(() =>
+      authority.close(),
+    ),
+  );
+}
+
+function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluster {
+  const { cluster, members, portal } = plan;
+  const { layout, texts } = runtimeFor(plan);
+  const { machines } = layout;
+  return {
+    cluster: cluster.name,
+    members: members.map((member) => ({ name: member.name, target: clientUrl(member).replace('https://', '') })),
+    nodes: [...new Set(machines)].map((host) => `${urlHost(host)}:${nodePort}`),
+    dir,
+    start: withDir(dir, () => texts.restartMember()),
+    backupEveryHours: backupSettings(plan).everyHours,
+    ...(hasHostUpkeep(plan) && { hostUpkeepUnit: `${commonLayout(plan).prefix}-upkeep` }),
+    accessEnds,
+    ...(portal && {
+      portal: {
+        url: portalUrl(portal),
+        usesClusterCa: (portal.certificate ?? portal.url) === undefined,
+        start: withDir(dir, () => renderHint(startPortalHint(plan, dir))),
+      },
+    }),
+  };
+}
+
+async function filesFor(monitored: MonitoredCluster, dir: string): Promise<readonly ExportedFile[]> {
+  const { configuration, rules, dashboard: page, ca, certificate, key } = monitoringFiles;
+  const copy = (path: string): Promise<string> => readText(join(dir, path));
+  const contents = {
+    [configuration]: prometheusConfiguration(monitored),
+    [rules]: alertRules(monitored),
+    [page]: renderDashboard(monitored),
+    [ca]: await copy(kitFiles(rootUserAndRole).ca),
+    [certificate]: await copy(`${certificateName}.crt`),
+    [key]: await copy(`${certificateName}.key`),
+  };
+  return Object.entries(contents).map(([name, content]) => ({ name, content, secret: name === key }));
+}

@@ -1,0 +1,118 @@
+// What has to run besides the members: certificate renewal, and the portal.
+
+import { PkiError } from '#pki';
+import { isPortalRunning } from '../../access/records/synchronize.js';
+import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.js';
+import { WizardError } from '../../errors/errors.js';
+import { command, type Hint } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { hasHostUpkeep, isFilesOnly, portalUrl } from '../../plan/plan.js';
+import { isLongLived } from '../../plan/validity.js';
+import { installerHint } from '../../runtime/installer-hints.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import type { Session } from '../../workspace/session.js';
+import { portalPlacementAdvice } from '../portal/placement.js';
+import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
+
+export interface ServiceStatus {
+  /** Absent unless members were installed on hosts. `problem` says why it is not scheduled. */
+  readonly renewal?: {
+    readonly scheduled: boolean;
+    /** Set if the user copies the files to the hosts, so that no timer can renew their certificates. */
+    readonly manual?: true;
+    /** False if the cluster's certificates last as long as the CA. */
+    readonly needed?: false;
+    readonly problem?: string;
+    readonly remedy?: string | undefined;
+    readonly firstExpiry?: string | undefined;
+  };
+  /** Absent without a portal in the plan. */
+  readonly portal?: { readonly running: boolean; readonly remedy?: string };
+}
+
+export function startPortalHint(plan: Plan, dir: string): Hint {
+  const member = plan.portal?.member;
+  if (member === undefined) return [{ command: ['portal', '--detach'] }];
+  return isFilesOnly(plan) ? installerHint(dir) : [{ command: ['deploy'] }];
+}
+
+/** For a cluster that Quorate has not deployed: if it responds and was not adopted, its files were copied. */
+async function hasCopiedFiles(plan: Plan, dir: string, responds: Promise<boolean>): Promise<boolean> {
+  const { driver } = runtimeFor(plan);
+  const hasHosts = isFilesOnly(plan) || driver.control === 'ssh';
+  return hasHosts && (await driver.foreignMembers(dir)).length === 0 && responds;
+}
+
+async function observeRenewal(
+  plan: Plan,
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  responds: Promise<boolean>,
+): Promise<ServiceStatus['renewal']> {
+  if (!(await runtimeFor(plan).driver.isDeployed(dir))) {
+    if (!(await hasCopiedFiles(plan, dir, responds))) return undefined;
+    if (isLongLived(plan)) return { scheduled: false, manual: true, needed: false };
+    const problem = 'they are not renewed on the hosts automatically';
+    return { scheduled: false, manual: true, problem, firstExpiry: await firstExpiryDay(plan, dir) };
+  }
+  const gap = await findRenewalGap(plan, { dir, signal });
+  if (isLongLived(plan)) return { scheduled: gap === undefined, needed: false };
+  return gap === undefined
+    ? { scheduled: true }
+    : { scheduled: false, problem: gap.what, remedy: gap.hint, firstExpiry: await firstExpiryDay(plan, dir) };
+}
+
+/**
+ * Leaves out what damaged files keep it from observing; other checks report those.
+ * @param responds whether any member does
+ */
+export async function observeServices(
+  plan: Plan,
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  responds: Promise<boolean>,
+): Promise<ServiceStatus> {
+  const [renewal, running] = await Promise.all([
+    observeRenewal(plan, { dir, signal }, responds).catch(unlessUnreadable),
+    plan.portal && isPortalRunning(plan, { dir, signal }).catch(unlessUnreadable),
+  ]);
+  const remedy = running === false ? await portalPlacementAdvice(plan) : undefined;
+  return {
+    ...(renewal && { renewal }),
+    ...(running !== undefined && { portal: { running, ...(remedy && { remedy }) } }),
+  };
+}
+
+function unlessUnreadable(error: unknown): undefined {
+  if (error instanceof PkiError || (error instanceof WizardError && error.code !== 'cancelled')) return undefined;
+  throw error;
+}
+
+function renewalSteps({ manual, remedy }: NonNullable<ServiceStatus['renewal']>): Hint {
+  if (manual) return `before that day, run ${command('cert renew --all')}, and install the new files on the hosts`;
+  return [{ command: ['upkeep', '--install'], ...(remedy !== undefined && { text: `${remedy}; then` }) }];
+}
+
+export function serviceFindings(
+  { plan, dir }: { readonly plan: Plan; readonly dir: string },
+  { renewal, portal }: ServiceStatus,
+  lastBackup: string | undefined,
+): readonly DoctorFinding[] {
+  const findings: DoctorFinding[] = [];
+  if (renewal?.scheduled === false && renewal.needed !== false) {
+    const what = `${renewal.problem}; the first expires on ${renewal.firstExpiry ?? 'an unknown day'}`;
+    findings.push(doctorAdvisoryFinding('renewal-unscheduled', 'certificates', what, renewalSteps(renewal)));
+  }
+  // Backups on the hosts have findings of their own.
+  const lacksTimer = renewal?.manual === true || renewal?.needed === false;
+  if (lacksTimer && lastBackup === undefined && !hasHostUpkeep(plan))
+    findings.push(
+      doctorAdvisoryFinding('upkeep-absent', 'backups', 'upkeep has saved none yet', [
+        { command: ['upkeep', '--install'] },
+      ]),
+    );
+  if (plan.portal !== undefined && portal?.running === false) {
+    const what = `it does not respond at ${portalUrl(plan.portal)}`;
+    const remedy = portal.remedy ?? startPortalHint(plan, dir);
+    findings.push(doctorAdvisoryFinding('portal-down', 'the portal', what, remedy));
+  }
+  return findings;
+}

@@ -1,0 +1,69 @@
+// Uploads the Kubernetes API server's files, and prints related messages.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { changeTimeOf, listFolder } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import type { ControlPlaneCopy } from '../../workspace/control-plane.js';
+import {
+  controlPlaneCopies,
+  controlPlaneFolder,
+  currentControlPlaneCopy,
+  manualCopyHost,
+  outdatedControlPlaneHosts,
+} from '../../workspace/control-plane.js';
+import { kubeadmFolder, manifestFolder } from '../../workspace/layout.js';
+import type { Session } from '../../workspace/session.js';
+
+export function copyToControlPlaneHint(plan: Plan, dir: string): string {
+  const folder = controlPlaneFolder(plan);
+  return `tar -cC ${quoteShellIfNeeded(join(dir, kubeadmFolder))} . | ssh root@HOST 'mkdir -p ${folder} && tar -xC ${folder} --no-same-owner'`;
+}
+
+export const restartApiServerHint = `ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`;
+
+/** Uploads DIR/kubeadm to these hosts, if that is confirmed. @throws WizardError `host-failed` after it has tried all */
+export async function uploadToControlPlane(session: Session, plan: Plan, hosts: readonly string[]): Promise<void> {
+  const { report } = session;
+  if (hosts.length === 0) return;
+  if (!(await session.confirm(`Upload the API server's certificate to ${hosts.join(', ')} over SSH now?`)))
+    return report.warn(
+      `${hosts.join(', ')}: the API server's new files are not on the hosts yet: ${command('kubeadm --yes')}`,
+    );
+  const { deliverToControlPlane } = await import('./control-plane.js');
+  const { updated, withNewCa, failures } = await deliverToControlPlane(session, plan, hosts);
+  if (updated.length > 0) report.say(`uploaded the API server's certificate to ${updated.join(', ')}`);
+  if (withNewCa.length > 0)
+    report.say(
+      `restart the API servers of ${withNewCa.join(', ')} one at a time, because they read the CA only at startup:\n  ${restartApiServerHint}`,
+    );
+  if (failures.length > 0) throw (await import('../../runtime/ssh/connect.js')).unusableHostsError(failures);
+}
+
+interface BundleState {
+  readonly apiServer: ControlPlaneCopy | undefined;
+  readonly manifests: string;
+}
+
+export async function readBundleState(dir: string): Promise<BundleState> {
+  const folder = join(dir, manifestFolder);
+  const manifests = await Promise.all((await listFolder(folder)).map((name) => changeTimeOf(join(folder, name))));
+  return { apiServer: await currentControlPlaneCopy(dir), manifests: manifests.join() };
+}
+
+/** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
+export async function deliverBundles(session: Session, plan: Plan, before: BundleState): Promise<void> {
+  const { report, dir } = session;
+  const after = await readBundleState(dir);
+  const deliver = runtimeFor(plan).texts.deliver(dir);
+  if (after.manifests !== before.manifests && before.manifests !== '')
+    report.sayOnce(`to install the changed files: ${deliver}`);
+  if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;
+  if (plan.controlPlane !== undefined)
+    return uploadToControlPlane(session, plan, await outdatedControlPlaneHosts(plan, dir));
+  if ((await controlPlaneCopies.read(dir))?.[manualCopyHost]?.serial !== after.apiServer?.serial)
+    report.warn(`the API server has a new certificate: ${command('kubeadm')} says how to copy it`);
+}

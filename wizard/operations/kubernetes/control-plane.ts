@@ -1,0 +1,95 @@
+// The Kubernetes API server as a user of the store, and its files on the hosts of the control plane.
+
+import { join } from 'node:path';
+import { ensureFolder, readText } from '#pki';
+import { type KubeadmVersion, kubeadmConfiguration, kubeadmVersions } from '#templates';
+import { WizardError } from '../../errors/errors.js';
+import { apiServerUser } from '../../plan/applications.js';
+import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { asHostError } from '../../runtime/ssh/connect.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../../runtime/ssh/root-shell.js';
+import {
+  controlPlaneFiles,
+  controlPlaneFolder,
+  recordControlPlaneCopy,
+  updateKubeadmFiles,
+} from '../../workspace/control-plane.js';
+import { kubeadmFolder } from '../../workspace/layout.js';
+import type { Session } from '../../workspace/session.js';
+import { type AddedUser, addUsers, type PlanEditOptions } from '../users/add.js';
+
+interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
+  /** The absolute path of the folder with the certificates. */
+  readonly folder: string;
+  readonly files: readonly string[];
+  /** For `kubeadm init`. */
+  readonly configuration: string;
+}
+
+/** For `kubeadm init`. */
+export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion = kubeadmVersions[0]): string {
+  const [caFile = '', keyFile = '', certFile = ''] = controlPlaneFiles.map(({ name }) =>
+    join(controlPlaneFolder(plan), name),
+  );
+  return kubeadmConfiguration({
+    apiVersion,
+    endpoints: plan.members.map(clientUrl),
+    caFile,
+    certFile,
+    keyFile,
+  });
+}
+
+/** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
+export async function addControlPlane(options: PlanEditOptions, apiVersion: KubeadmVersion): Promise<ControlPlane> {
+  const { dir } = options;
+  const [{ plan, store }] = await addUsers(options, [
+    { name: apiServerUser, roles: [rootUserAndRole], password: false },
+  ]);
+  const folder = join(dir, kubeadmFolder);
+  await ensureFolder(folder);
+  await updateKubeadmFiles(dir);
+  const configuration = controlPlaneConfiguration(plan, apiVersion);
+  return { plan, store, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
+}
+
+export interface ControlPlaneDelivery {
+  readonly updated: readonly string[];
+  /** The hosts whose API server must be restarted, because it reads the CA only at startup. */
+  readonly withNewCa: readonly string[];
+  readonly failures: readonly WizardError[];
+}
+
+/** Uploads DIR/kubeadm to these hosts. A failure on one host does not block the others. */
+export async function deliverToControlPlane(
+  session: Pick<Session, 'dir' | 'signal'>,
+  plan: Plan,
+  hosts: readonly string[],
+): Promise<ControlPlaneDelivery> {
+  const { dir, signal } = session;
+  const folder = controlPlaneFolder(plan);
+  const files = await Promise.all(
+    controlPlaneFiles.map(async ({ name, mode }) => ({
+      name,
+      mode,
+      content: await readText(join(dir, kubeadmFolder, name)),
+    })),
+  );
+  const delivery = { updated: [] as string[], withNewCa: [] as string[], failures: [] as WizardError[] };
+  async function deliver(host: string): Promise<void> {
+    const shell = await openRootShell(plan, { name: host, host, ssh: host }, session);
+    const present = await readHostFiles(shell, folder, ['ca.crt', 'server.crt'], signal);
+    if (present.has('server.crt')) {
+      const what = `${host}: ${folder} has the certificates of an etcd that kubeadm runs there`;
+      throw new WizardError('host-failed', what, { hint: 'set controlPlane.folder in the plan to another folder' });
+    }
+    await writeHostFiles(shell, folder, files, signal);
+    await recordControlPlaneCopy(dir, host, folder);
+    delivery.updated.push(host);
+    const ca = present.get('ca.crt')?.toString();
+    if (ca !== undefined && !files.some(({ content }) => content === ca)) delivery.withNewCa.push(host);
+  }
+  // One at a time, because ssh may prompt.
+  for (const host of hosts) await deliver(host).catch((error: unknown) => delivery.failures.push(asHostError(error)));
+  return delivery;
+}

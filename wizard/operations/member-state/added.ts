@@ -1,0 +1,83 @@
+// Members that were added to the plan of a cluster that exists already.
+
+import { command } from '../../errors/hints.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { withJoiningMember } from '../../plan/edit-text.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { editPlan } from '../../workspace/plan-store.js';
+import { isReplacingData } from '../../workspace/staged-data.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
+import type { LiveMembers } from './live.js';
+import { listEntryOf, observeLiveMembers } from './live.js';
+import { hasMemberTree, readWrittenMember } from './written.js';
+
+/**
+ * The members that have to join. Started like the first ones, they would form a second, empty cluster.
+ *
+ * A member that has run before is never among them: if the cluster lacks it, that is for `quorate recover`. For the
+ * others the cluster's member list decides. While the cluster is down, DIR does: the first members all had their files
+ * before any of them was started.
+ */
+export async function findAddedMembers(workspace: Workspace, live?: LiveMembers): Promise<readonly Member[]> {
+  const { plan, dir, runtime } = workspace;
+  // All members of the plan start a restored cluster.
+  if (!runtime.layout.hasMemberFiles || (await isReplacingData(dir))) return [];
+  const started = await runtime.driver.startedMembers(dir);
+  if (started.length === 0 && runtime.driver.control === 'processes') return [];
+  const members = await mapConcurrent(plan.members, async (member) => ({
+    member,
+    hasFiles: await hasMemberTree(dir, member.name),
+  }));
+  // A removed member has no files, and its name may be used again.
+  const candidates = members.filter(({ member, hasFiles }) => !hasFiles || !started.includes(member.name));
+  if (candidates.length === 0) return [];
+  const { list } = live ?? (await observeLiveMembers(workspace));
+  const added = await mapConcurrent(candidates, async ({ member, hasFiles }) => {
+    if (list !== undefined) return listEntryOf(list, member)?.learner === false ? [] : [member];
+    if (started.length === 0 || started.includes(member.name)) return [];
+    if ((await runtime.driver.inPlace?.memberHasData(member, dir)) === true) return [];
+    return !hasFiles || (await isMarked(dir, member)) ? [member] : [];
+  });
+  return added.flat();
+}
+
+/** A tool that generates the plan may have dropped `joins` again. */
+async function isMarked(dir: string, { name, joins }: Member): Promise<boolean> {
+  return joins ?? (await readWrittenMember(dir, name))?.variables.get('ETCD_INITIAL_CLUSTER_STATE') === 'existing';
+}
+
+/**
+ * Sets `joins` for added members before their files are written, so that they can't form a cluster however they are
+ * started. Needs DIR's lock.
+ * @returns the plan with that change
+ */
+export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
+  const { plan, dir, runtime } = workspace;
+  const trees = await mapConcurrent(plan.members, ({ name }) => hasMemberTree(dir, name));
+  const hasStarted = (await runtime.driver.startedMembers(dir)).length > 0;
+  // Spares most commands the request to the members.
+  if (!hasStarted && new Set(trees).size === 1) return plan;
+  const added = await findAddedMembers(workspace);
+  const undecided = plan.members
+    .filter(({ joins }, at) => trees[at] === false && joins !== true)
+    .map(({ name }) => name);
+  if (!hasStarted && added.length === 0 && undecided.length > 0 && runtime.driver.control !== 'processes')
+    workspace.report.warn(
+      `if the cluster exists already, add ${undecided.join(', ')} with ${command('member add NAME ADDRESS')}: started from these files, new members form a separate cluster`,
+    );
+  const withoutFiles = added.filter((member) => trees[plan.members.indexOf(member)] === false);
+  await runtime.driver.forgetMembers(
+    dir,
+    withoutFiles.map(({ name }) => name),
+  );
+  const unmarked = added.filter(({ joins }) => joins !== true).map(({ name }) => name);
+  return unmarked.length === 0 ? plan : editPlan(dir, (text) => unmarked.reduce(withJoiningMember, text));
+}
+
+/** The cluster as it is before these members join. */
+export function withoutMembers(workspace: Workspace, added: readonly Member[]): Workspace {
+  const { plan } = workspace;
+  const members = plan.members.filter(({ name }) => !added.some((member) => member.name === name));
+  return openWorkspace(workspace, { ...plan, members });
+}

@@ -1,0 +1,97 @@
+// Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
+
+import type { EtcdClient, MemberInfo } from '#cluster';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { withRootClient } from '../../client/client.js';
+import { acceptsConnections, responseTimeoutMs } from '../../client/health.js';
+import { respondingMembers } from '../../client/maintenance.js';
+
+export interface MemberDifferences {
+  /** Without members that never started. */
+  readonly unplanned: readonly MemberInfo[];
+  /** The members of the plan that the cluster lacks, as during a recovery. */
+  readonly absent: readonly string[];
+}
+
+/** Needs no quorum. Finds no differences if no member responds. */
+export async function compareMemberLists(
+  client: EtcdClient,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<MemberDifferences> {
+  const [live] = await successfulResults(
+    [client.memberList({ signal, serializable: true, timeoutMs: responseTimeoutMs })],
+    signal,
+  );
+  return findMemberDifferences(plan, live);
+}
+
+/** @param live the cluster's member list, if it is known */
+export function findMemberDifferences(plan: Plan, live: readonly MemberInfo[] | undefined): MemberDifferences {
+  if (live === undefined) return { unplanned: [], absent: [] };
+  const isSame = ({ name, peerUrls }: MemberInfo, member: Member): boolean =>
+    member.name === name || peerUrls.includes(peerUrl(member));
+  return {
+    unplanned: live.filter((entry) => entry.name !== '' && !plan.members.some((member) => isSame(entry, member))),
+    absent: plan.members.filter((member) => !live.some((entry) => isSame(entry, member))).map(({ name }) => name),
+  };
+}
+
+export const findUnplannedMembers = async (
+  client: EtcdClient,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<readonly MemberInfo[]> => (await compareMemberLists(client, plan, signal)).unplanned;
+
+export const describeAbsentMembers = (names: readonly string[]): string =>
+  `members of the plan are not in the cluster: ${names.join(', ')}`;
+
+export const describeUnplannedMembers = (names: readonly string[]): string =>
+  `the cluster has members that the plan lacks: ${names.join(', ')}`;
+
+export const unplannedMembersHint = (plan: Plan): string =>
+  runtimeFor(plan).layout.hasMemberFiles
+    ? `add them to the plan, or remove each with ${command('member remove NAME')}`
+    : `update the plan with ${command('adopt')}`;
+
+async function isAnyListening(members: readonly Parameters<typeof acceptsConnections>[0][]): Promise<boolean> {
+  return (await mapConcurrent(members, (member) => acceptsConnections(member))).includes(true);
+}
+
+/**
+ * Call before the plan's members become a new cluster. Any other member would keep serving the old one.
+ * @returns false if no member responds, so that nothing could be compared
+ * @throws WizardError `plan-differs`
+ */
+export async function requireAllMembersPlanned(
+  plan: Plan,
+  { dir, signal }: { readonly dir: string; readonly signal: AbortSignal },
+): Promise<boolean> {
+  if (!(await isAnyListening(plan.members))) return false;
+  return withRootClient(plan, dir, async (client) => {
+    const [responses, unplanned] = await Promise.all([
+      respondingMembers(client, signal),
+      findUnplannedMembers(client, plan, signal),
+    ]);
+    if (unplanned.length === 0) return responses.length > 0;
+    const urls = unplanned.flatMap(({ clientUrls }) => clientUrls).map((url) => new URL(url));
+    const mayServe =
+      responses.some(({ status }) => status.leader !== 0n) ||
+      (await isAnyListening(urls.map((url) => ({ host: hostOfUrl(url), clientPort: httpsPortOf(url) }))));
+    // Without a quorum, lost members can only be deleted from the plan, and not from the cluster.
+    if (!mayServe) return true;
+    const what = describeUnplannedMembers(unplanned.map(({ name }) => name));
+    throw new WizardError(
+      'plan-differs',
+      `${what}. They would keep the old data as a second cluster; nothing was changed`,
+      {
+        hint: `${unplannedMembersHint(plan)}, then run this command again`,
+      },
+    );
+  });
+}

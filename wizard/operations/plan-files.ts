@@ -1,0 +1,105 @@
+// The first phase of an apply: makes DIR match the plan.
+
+import { join } from 'node:path';
+import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { findExistingPortalFolder } from '../access/records/existing-portal.js';
+import type { Plan } from '../plan/plan.js';
+import { portalFiles, portalFolder } from '../workspace/layout.js';
+import { join } from 'node:path';
+import { recordDeclaredAccess } from '../access/ever-declared.js';
+import { openHistoryFile } from '../access/history/file.js';
+import { synchronizePortal } from '../access/records/synchronize.js';
+import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
+import { applyArtifacts } from '../artifacts/apply.js';
+import { artifactTitle } from '../artifacts/kinds.js';
+import { command } from '../errors/hints.js';
+import type { Plan } from '../plan/plan.js';
+import { pkiFolder } from '../workspace/layout.js';
+import { withLock } from '../workspace/lock.js';
+import type { Session } from '../workspace/session.js';
+import { openWorkspace } from '../workspace.js';
+import { markAddedMembers } from './member-state/added.js';
+import { readPortalTarget, warnOfStrandedKits } from './portal/stranded-kits.js';
+import { updateRoster, warnOfMissingUsers } from './credentials/missing-users.js';
+import { recordSettingsChanges } from './member-state/settings-record.js';
+
+const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
+
+/** The key of the root CA is only needed to replace the intermediate CA. */
+const rootAside = (dir: string): string =>
+  `${join(dir, pkiFolder, 'root.key')} is only needed to sign another intermediate CA: move it to a safe place off this machine`;
+
+export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
+  steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
+
+export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>> {
+  /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
+  readonly revoke?: readonly string[];
+  /** Whether those users are deleted from the store too. */
+  readonly deletesUsers?: boolean;
+}
+
+
+// What a change to the plan's portal means for existing kits.
+
+
+/** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
+async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
+  const [from, to] = [await findExistingPortalFolder(plan, dir), join(dir, portalFolder(plan.portal?.member))];
+  if (plan.portal === undefined || from === undefined || from === to) return;
+  await ensureFolder(to);
+  // The key of the CA comes last, because it marks the folder as the present one.
+  const { key, certificate, settings, authority, authorityKey } = portalFiles;
+  for (const file of [key, certificate, settings, authority, authorityKey]) {
+    const content = await readTextIfPresent(join(from, file));
+    if (content !== undefined)
+      await replaceFile(join(to, file), content, file.endsWith('.crt') ? publicMode : privateMode);
+  }
+}
+
+/**
+ * Makes DIR match the plan, and shows the progress. Users whom the command does not name keep their access.
+ * @returns the steps taken
+ */
+export async function applyPlanFiles(
+  session: Session,
+  given: Plan,
+  { revoke, deletesUsers, ...options }: FileOptions = {},
+): Promise<readonly ApplyStep[]> {
+  const { report, dir, signal, now, passphrases } = session;
+  try {
+    const steps = await withLock(dir, { signal }, async () => {
+      const plan = await markAddedMembers(openWorkspace(session, given));
+      const contact = await readPortalTarget(plan, dir);
+      await migratePortalKeys(plan, dir);
+      // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
+      if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
+      await updateRoster(session, plan, revoke ?? options.users ?? [], deletesUsers);
+      await warnOfMissingUsers(session, plan);
+      await recordSettingsChanges(openWorkspace(session, plan));
+      const taken = await applyArtifacts({
+        plan,
+        dir,
+        now,
+        ...options,
+        keepUserFiles: revoke === undefined,
+        passphrases,
+        signal,
+        say: report.say,
+        progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
+      });
+      await recordDeclaredAccess(dir, plan.access);
+      await warnOfStrandedKits(session, plan, contact);
+      return taken;
+    });
+    if (createsAuthority(steps)) {
+      // The history of a new cluster is complete from the start.
+      await openHistoryFile(dir).create();
+      if (given.pki.key === undefined && (await passphrases.forNew()) === undefined) report.say(keyNotEncrypted());
+      if (given.pki.authority === 'intermediate') report.say(rootAside(dir));
+    }
+    return steps;
+  } finally {
+    report.endProgress();
+  }
+}

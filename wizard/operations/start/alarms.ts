@@ -1,0 +1,13 @@
+// Alarms outlast restarts, so members that have started and elected a leader may still reject writes.
+
+import type { RaisedAlarm } from '#cluster';
+import { command } from '../../errors/hints.js';
+import { alarmTexts } from '../../client/maintenance.js';
+import type { Session } from '../../workspace/session.js';
+
+export type Alarms = readonly RaisedAlarm['kind'][];
+
+export function warnOfAlarms({ report }: Session, alarms: Alarms): void {
+  for (const kind of alarms) report.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
+  if (alarms.length > 0) report.hint(command('recover'));
+}

@@ -1,0 +1,70 @@
+// Lets the members that were added to the plan join the running cluster.
+
+import type { ReleaseOptions } from '../../packaging/release.js';
+import type { Member } from '../../plan/plan.js';
+import { deliverChanges } from '../../rollout/deliver.js';
+import type { PlannedRollout } from '../../rollout/rollout.js';
+import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../rollout/rollout.js';
+import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
+import { withRootClient } from '../../client/client.js';
+import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
+import { withoutMembers } from '../member-state/added.js';
+import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+
+export interface Join extends PlannedRollout {
+  /** The driver that has started the member. */
+  readonly driver: RolloutDriver;
+}
+
+/** Checks their hosts and ports before the cluster changes. @throws WizardError `port-in-use`, `host-failed`, `host-unfit` */
+export async function prepareAddedMembers(
+  workspace: Workspace,
+  added: readonly Member[],
+  release: ReleaseOptions = {},
+): Promise<void> {
+  const { driver } = withoutMembers(workspace, added).runtime;
+  for (const member of added) await driver.prepareMember(workspace, member, release);
+}
+
+/**
+ * Adds each member as a learner, starts it, and promotes it before the next one is added. A repeated call continues.
+ * @throws like `rollOut`
+ */
+export async function joinAddedMembers(
+  workspace: Workspace,
+  added: readonly Member[],
+  release: ReleaseOptions = {},
+): Promise<readonly Join[]> {
+  const { list = [] } = await observeLiveMembers(workspace);
+  // etcd allows one learner at a time, so one that an interrupted command has left comes first.
+  const learners = workspace.plan.members.filter((member) => listEntryOf(list, member)?.learner === true);
+  const queue = [...learners, ...added.filter(({ name }) => !learners.some((learner) => learner.name === name))];
+  const rollouts: Join[] = [];
+  for (const [at, member] of queue.entries())
+    rollouts.push(await joinOne(withoutMembers(workspace, queue.slice(at + 1)), { ...member, joins: true }, release));
+  // Each has started with the member list of its time.
+  if (queue.length > 0) await deliverChanges(workspace, ['membership'], release);
+  return rollouts;
+}
+
+async function joinOne(workspace: Workspace, member: Member, release: ReleaseOptions): Promise<Join> {
+  const { plan, dir, signal, report } = workspace;
+  const initialCluster = await withRootClient(withoutMembers(workspace, [member]).plan, dir, async (client) => {
+    await addLearner(client, member, workspace);
+    return initialClusterFor(member, await client.memberList({ signal }));
+  });
+  const members = plan.members.map((each) => (each.name === member.name ? member : each));
+  const scopes = new Set<ChangeScope>(['certificates', 'settings', 'membership']);
+  const request = { members: [member], scopes, release, initialCluster };
+  const joining = openWorkspace(workspace, { ...plan, members });
+  const driver = await joining.runtime.driver.openRollout(joining, request);
+  const rollout = await rollOut(joining, request, { driver });
+  const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
+  const error = incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed));
+  if (error !== undefined) throw error;
+  await withRootClient(plan, dir, (client) => promoteLearner(client, member, workspace));
+  report.done(`${member.name} has joined the cluster as a voter`);
+  return { ...rollout, driver };
+}

@@ -1,0 +1,175 @@
+import { updatePathsAfterDirMove } from '../../artifacts/own-paths.js';
+import { resumeHint, WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
+import { deferredLines } from '../../rollout/describe.js';
+import type { RolloutRequest } from '../../runtime/driver.js';
+import { planWithCurrentAddresses } from '../../runtime/local/addresses.js';
+import { findStartupFaults, type UpOptions } from '../../runtime/local/checks.js';
+import { LocalDriver } from '../../runtime/local/driver.js';
+import { rememberMembers, wasMember } from '../../runtime/local/known-members.js';
+import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
+import type { MemberFault } from '../../runtime/runtime.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { alarmKinds } from '../../client/maintenance.js';
+import { withLock } from '../../workspace/lock.js';
+import { readMemberPid, requireLocalPids } from '../../workspace/pid-files.js';
+import type { Session } from '../../workspace/session.js';
+import { isReplacingData } from '../../workspace/staged-data.js';
+import { openWorkspace } from '../../workspace.js';
+import type { Alarms } from './alarms.js';
+import { findAddedMembers, withoutMembers } from '../member-state/added.js';
+import { joinAddedMembers, prepareAddedMembers } from './join.js';
+import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import { checkTlsFilesBeforeStart } from './check-files.js';
+
+export interface StartupResult {
+  /** The members that this call started, and that run. */
+  readonly started: readonly StartedMember[];
+  /** Unavailable members; the others are a majority. */
+  readonly faults: readonly MemberFault[];
+  /** The members that were restarted for changed settings, addresses or CA certificates. */
+  readonly restarted: readonly string[];
+  /** A line for each member whose restart has to wait. */
+  readonly pending: readonly string[];
+  /** Only read if all members run. */
+  readonly alarms?: Alarms;
+}
+
+const nameOf = ({ name }: StartedMember): string => name;
+
+/**
+ * Starts the plan's members that are not running yet, waits until a majority responds, and applies users and roles. Broken members
+ * are reported and do not stop the others. Without a majority, or if cancelled, the members that this call started are stopped again; their data is kept.
+ * @throws WizardError not-local, files-refused, port-in-use, engine-missing, busy, member-failed, unhealthy, cancelled · ClusterError
+ */
+export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
+  const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
+  const { plan, dir, now } = options;
+  runtimeFor(plan).driver.requireLocal();
+  await checkTlsFilesBeforeStart(plan, dir, now());
+  // Two runs would both find the members idle and start them twice.
+  return withLock(dir, {}, async () => {
+    if (await isReplacingData(dir))
+      throw new WizardError('member-failed', 'a restore was interrupted, so members may have different data', {
+        hint: [{ command: ['recover'] }],
+      });
+    await updatePathsAfterDirMove(plan, dir);
+    const workspace = openWorkspace(options, plan);
+    const added = options.newCluster === true ? [] : await findAddedMembers(workspace);
+    const existing = withoutMembers(workspace, added).plan;
+    const result = await startAndWait({ ...options, plan: existing }, await planWithCurrentAddresses(existing, dir));
+    if (options.leaving !== undefined) return result;
+    // The cluster accepts no new member while one is down.
+    if (result.faults.length > 0) return { ...result, faults: [...result.faults, ...added.map(notJoined)] };
+    const live = await observeLiveMembers(workspace);
+    rejectSplitCluster(live);
+    await prepareAddedMembers(workspace, added);
+    const drivers = (await joinAddedMembers(workspace, added)).map(({ driver }) => driver);
+    const joined = drivers.flatMap((driver) => (driver instanceof LocalDriver ? [...driver.started.values()] : []));
+    return { ...result, started: [...result.started, ...joined], alarms: alarmKinds(live.serving) };
+  });
+}
+
+const notJoined = ({ name }: Member): MemberFault => ({
+  name,
+  why: 'it joins once all other members run',
+  next: command('apply --live'),
+});
+
+/** All members bootstrap the new cluster, including those that joined the previous one later. */
+const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
+
+/** @param plan with the present addresses of members that will be moved */
+async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
+  const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
+  const { dir, signal, progress } = options;
+  const idle = await idleMembers(plan, dir);
+  const faults = await findStartupFaults(options, idle);
+  const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
+  if (signal.aborted) throw cancelled();
+  progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
+  const driver = new LocalDriver(options, plan, { members: sound, scopes: new Set(['settings']) });
+  try {
+    await driver.perform(sound.map(({ name }) => ({ kind: 'start', member: name, scope: 'settings' })));
+    const started = sound.flatMap(({ name }) => driver.started.get(name) ?? []);
+    // Loads the client while the members start.
+    const { waitUntilReady } = await import('../../runtime/local/ready.js');
+    const { applyAccessAtStart } = await import('../../access/at-start.js');
+    const found = await waitUntilReady(options, started, faults, (client) => applyAccessAtStart(client, options));
+    // The cluster has not accepted the new address of an unavailable member.
+    await rememberMembers(
+      dir,
+      plan.members.filter(({ name }) => !found.some((fault) => fault.name === name)),
+    );
+    const { restarted, pending } = await restartChanged(target, found);
+    return {
+      started: await thoseThatRun(dir, latest(started, restarted)),
+      faults: target.leaving === undefined ? await withStoppedMembers(plan, dir, found) : found,
+      restarted: restarted.map(nameOf),
+      pending,
+    };
+  } catch (error) {
+    await stopMembers(dir, [...driver.started.keys()]);
+    if (!signal.aborted) throw error;
+    throw driver.started.size > 0
+      ? cancelled()
+      : new WizardError('cancelled', 'interrupted: a member that was being restarted may be stopped', {
+          hint: resumeHint,
+        });
+  }
+}
+
+/** The rolling restart of the members that run with other settings than the plan's. */
+async function restartChanged(options: UpOptions & Session, faults: readonly MemberFault[]) {
+  const { plan, leaving } = options;
+  // A membership change needs only a quorum.
+  const members =
+    leaving === undefined ? plan.members.filter(({ name }) => !faults.some((fault) => fault.name === name)) : [];
+  // A member that has stopped since its start has crashed, or was stopped by `quorate down`.
+  const request: RolloutRequest = { members, scopes: new Set(['certificates', 'settings']), skipsStopped: true };
+  const driver = new LocalDriver(options, plan, request);
+  const { deferred } = await (await import('../../rollout/rollout.js')).rollOut(openWorkspace(options, plan), request, {
+    driver,
+  });
+  return { restarted: [...driver.started.values()], pending: deferredLines(deferred) };
+}
+
+/** Adds the members that have stopped since they were ready. @throws WizardError `member-failed` unless a majority is left */
+async function withStoppedMembers(
+  plan: Plan,
+  dir: string,
+  faults: readonly MemberFault[],
+): Promise<readonly MemberFault[]> {
+  const stopped = (await idleMembers(plan, dir)).filter(({ name }) => !faults.some((fault) => fault.name === name));
+  const [why, next] = ['stopped while the cluster was starting', command('up')];
+  const all = [...faults, ...stopped.map(({ name }) => ({ name, why: `it ${why}`, next }))];
+  if (stopped.length === 0 || plan.members.length - all.length >= quorumSize(plan.members.length)) return all;
+  throw new WizardError('member-failed', `${stopped.map(({ name }) => name).join(', ')} ${why}`, { hint: next });
+}
+
+/** Replaces the entries of restarted members with their new processes. */
+const latest = (started: readonly StartedMember[], moved: readonly StartedMember[]): readonly StartedMember[] =>
+  started.map((each) => moved.find(({ name }) => name === each.name) ?? each);
+
+async function hasBegun({ plan, dir }: UpOptions): Promise<boolean> {
+  for (const { name } of plan.members) if (await wasMember(dir, name)) return true;
+  return false;
+}
+
+async function thoseThatRun(dir: string, started: readonly StartedMember[]): Promise<readonly StartedMember[]> {
+  const pids = await Promise.all(started.map(({ name }) => readMemberPid(dir, name)));
+  return started.filter((_, position) => pids[position] !== undefined);
+}
+
+async function idleMembers({ members }: Plan, dir: string): Promise<readonly Member[]> {
+  const names = members.map(({ name }) => name);
+  const running = await requireLocalPids(dir, names);
+  return members.filter(({ name }) => !running.has(name));
+}
+
+function cancelled(): WizardError {
+  const what =
+    'stopped before the cluster was healthy, and shut down the members that this command started; their data is kept';
+  return new WizardError('cancelled', what, { hint: `${command('up')} starts them again` });
+}

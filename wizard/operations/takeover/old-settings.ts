@@ -1,0 +1,89 @@
+// Lists the flags, variables, configuration entries and unit directives of a running etcd. Pure.
+
+import { etcdFlags, isConfigFileKey, tlsSections } from '../../engine/etcd-flags.js';
+import { asRecord } from '../../util/input.js';
+
+export interface OldSetting {
+  /** As it was written, without its value: `--quota-backend-bytes`, `ETCD_NAME`, `Nice= in the unit`. */
+  readonly label: string;
+  /** Undefined if it is not a known flag of etcd. */
+  readonly flag: string | undefined;
+  readonly value: string;
+}
+
+const toSetting = (label: string, flag: string, value: string): OldSetting => ({
+  label,
+  flag: etcdFlags.has(flag) ? flag : undefined,
+  value,
+});
+
+export const valueOfFlag = (settings: readonly OldSetting[], flag: string): string | undefined =>
+  settings.find((setting) => setting.flag === flag)?.value || undefined;
+
+export const isEnabled = (value = ''): boolean => /^(1|t|true)$/i.test(value);
+
+/** By the rules of Go's `flag` package, where the last of repeated flags counts. */
+export function fromArguments(args: readonly string[]): OldSetting[] {
+  const settings = new Map<string, OldSetting>();
+  for (let at = 0; at < args.length; at++) {
+    const [, name, given] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(args[at] ?? '') ?? [];
+    if (name === undefined) continue;
+    const takesNext = (etcdFlags.get(name)?.type ?? 'boolean') !== 'boolean';
+    settings.set(name, toSetting(`--${name}`, name, given ?? (takesNext ? (args[++at] ?? '') : 'true')));
+  }
+  return [...settings.values()];
+}
+
+/** Set by systemd or by a shell. */
+const implicitVariables =
+  /^(PATH|LANG|LANGUAGE|LC_\w+|HOME|LOGNAME|USER|SHELL|SHLVL|(OLD)?PWD|_|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|SYSTEMD_\w+|MEMORY_PRESSURE_\w+|(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY)$/;
+
+/** @param unit its text: a variable that it expands is accounted for by the resulting flag */
+export function fromEnvironment(assignments: readonly string[], unit: string): OldSetting[] {
+  const expanded = new Set(unit.match(/(?<=\$\{?)\w+/g));
+  return assignments.flatMap((assignment) => {
+    const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(assignment) ?? [];
+    const flag = /^ETCD_([A-Z0-9_]+)$/.exec(name)?.[1]?.toLowerCase().replaceAll('_', '-') ?? '';
+    const isIrrelevant = !etcdFlags.has(flag) && (implicitVariables.test(name) || expanded.has(name));
+    return value === '' || isIrrelevant ? [] : [toSetting(name, flag, value)];
+  });
+}
+
+function fromEntry(label: string, flag: string, value: unknown): OldSetting[] {
+  const isNanoseconds = etcdFlags.get(flag)?.type === 'duration' && typeof value === 'number';
+  const text = `${value ?? ''}${isNanoseconds ? 'ns' : ''}`;
+  return text === '' ? [] : [toSetting(label, flag, text)];
+}
+
+/** @param document the content of `--config-file` */
+export function fromConfiguration(document: unknown): OldSetting[] {
+  const entries = Object.entries(asRecord(document));
+  if (entries.length === 0) throw new Error('it contains no settings');
+  return entries.flatMap(([key, value]) => {
+    const prefix = tlsSections.get(key);
+    if (prefix === undefined) return fromEntry(key, isConfigFileKey(key) ? key : '', value);
+    return Object.entries(asRecord(value)).flatMap(([inner, each]) => {
+      const flag = inner.startsWith('allowed-') ? `${prefix || 'client-'}cert-${inner}` : prefix + inner;
+      return fromEntry(`${key}.${inner}`, flag, each);
+    });
+  });
+}
+
+/** Quorate's unit has equivalents. */
+const replacedDirectives =
+  /^(Description|Documentation|Type|ExecStart|Environment(File)?|User|Group|WorkingDirectory|StateDirectory|Restart(Sec)?|StartLimit\w+|Timeout(Start)?Sec|PermissionsStartOnly|OOMScoreAdjust|WantedBy)$/;
+const ownFileLimit = 65_536;
+
+function isReplacedDirective(name: string, value: string): boolean {
+  if (name === 'LimitNOFILE') return Number(value) <= ownFileLimit;
+  if (['After', 'Wants', 'Requires'].includes(name)) return /^(network(-online)?\.target\s*)*$/.test(value);
+  return replacedDirectives.test(name);
+}
+
+/** The directives that Quorate's unit has no equivalent for. */
+export function fromUnit(text: string): OldSetting[] {
+  const joined = text.replace(/^[ \t]*[#;].*\n/gm, '').replace(/\\\r?\n/g, ' ');
+  return [...joined.matchAll(/^[ \t]*([\w-]+)[ \t]*=(.*)$/gm)].flatMap(([, name = '', value = '']) =>
+    isReplacedDirective(name, value.trim()) ? [] : [{ label: `${name}= in the unit`, flag: undefined, value }],
+  );
+}

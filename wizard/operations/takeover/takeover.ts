@@ -1,0 +1,117 @@
+// The first deployment of an adopted cluster. It moves the members' settings and revocations into DIR.
+
+import { rootOf } from '#pki';
+import { readSigningCa } from '../../certificates/ca.js';
+import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { withCipherSuites, withMemberSettings } from '../../plan/edit-text.js';
+import type { Plan } from '../../plan/plan.js';
+import { changeScopes } from '../../runtime/driver.js';
+import { inspectHosts } from '../../runtime/hosts/inspection.js';
+import { throwFindings } from '../../runtime/hosts/preflight.js';
+import { unusableHostsError } from '../../runtime/ssh/connect.js';
+import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
+import { escapeInvisible, pluralize } from '../../util/format.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import type { PlanEdit } from '../../workspace/plan-store.js';
+import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
+import type { Reporter } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
+import { applyPlanFiles } from '../plan-files.js';
+import type { Deployment, DeployOptions } from '../deploy/deploy.js';
+import { deploy } from '../deploy/deploy.js';
+import type { Account, Outcome } from './kept-settings.js';
+import { accountForSettings, keptCipherSuites } from './kept-settings.js';
+import type { OldMember } from './old-member.js';
+import { readOldMember } from './old-member.js';
+import type { NewTrust } from './trust.js';
+import { describeTrustChanges, findTrustObstacles } from './trust.js';
+
+/** Skips members whose takeover was interrupted: DIR has their settings already. */
+async function readOldMembers(workspace: Workspace, { members, release = {} }: DeployOptions) {
+  const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
+  const request = { members, release, scopes: new Set(changeScopes), isDeployment: true };
+  const { targets, failures } = await inspectHosts(context, request);
+  if (failures.size > 0) throw unusableHostsError([...failures.values()]);
+  return mapConcurrent(
+    targets.filter(({ state }) => state.isForeign && state.isRunning),
+    async ({ host, member, facts, release }) => ({
+      member,
+      version: release?.version ?? facts.foreign?.version ?? '',
+      old: await readOldMember(host),
+    }),
+  );
+}
+
+async function readNewTrust({ dir }: Workspace, imported: OldMember['revocations']): Promise<NewTrust> {
+  const revoked = await withDirLedger({ dir }, (ledger) =>
+    [...ledger.revocations().keys(), ...imported.keys()].map((serial) => {
+      const subject = ledger.find(serial)?.subject;
+      return [serial, `the certificate ${serial}${subject ? ` of ${subject}` : ''}`] as const;
+    }),
+  );
+  const ca = await readSigningCa(dir);
+  return { root: rootOf(ca), signer: ca.certificate, revoked: new Map(revoked) };
+}
+
+function reportAccount(report: Reporter, { member: { name }, outcomes }: Account): void {
+  const labels = (wanted: Outcome['kind']): string =>
+    escapeInvisible(outcomes.flatMap(({ kind, label }) => (kind === wanted ? label : [])).join(', '));
+  if (labels('kept') !== '') report.say(`${name} keeps: ${labels('kept')}`);
+  report.say(`${name} gets the plan's equivalent of: ${labels('replaced')}`);
+  for (const { kind, label, reason } of outcomes)
+    if (kind === 'lost') report.warn(escapeInvisible(`${name} loses ${label}: ${reason}`));
+}
+
+/** Reports what a takeover does, and changes nothing. @returns undefined if no member runs as it was set up */
+async function planTakeover(workspace: Workspace, options: DeployOptions) {
+  const { plan, dir, report } = workspace;
+  const found = await withSshPool(workspace, () => readOldMembers(workspace, options));
+  if (found.length === 0) return undefined;
+  const revocations = new Map(found.flatMap(({ old }) => [...old.revocations]));
+  const trust = await readNewTrust(workspace, revocations);
+  throwFindings(
+    found.flatMap(({ member, old }) =>
+      findTrustObstacles(plan, old, trust).map((finding) => ({ ...finding, member: member.name })),
+    ),
+  );
+  const suites = found.map(({ old }) => keptCipherSuites(plan, old.settings)).find(Boolean);
+  const addSuites = (text: string): string =>
+    suites === undefined || plan.cluster.cipherSuites !== undefined ? text : withCipherSuites(text, suites);
+  const withSuites = await previewPlanEdit(dir, addSuites);
+  const members = found.map(({ member, old, version }) => {
+    const account = accountForSettings(withSuites, member, old.settings, version);
+    reportAccount(report, account);
+    for (const line of describeTrustChanges(plan, member, old, trust)) report.warn(escapeInvisible(line));
+    return account.member;
+  });
+  if (revocations.size > 0) report.say(`the revocation list keeps ${pluralize(revocations.size, 'entry', 'entries')}`);
+  const edit: PlanEdit = (text) => members.reduce(withMemberSettings, addSuites(text));
+  return { edit, revocations };
+}
+
+/** Like `deploy`. It may edit the plan, once `review` has accepted the steps. */
+export async function deployWithTakeover(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
+  const { dir, now } = workspace;
+  const takeover = await planTakeover(workspace, options);
+  if (takeover === undefined) return deploy(workspace, options);
+  // Both runs have the same preflight warnings.
+  const said = new Set<string>();
+  const sayOnce = (line: string): void => {
+    if (!said.has(line)) workspace.say(line);
+    said.add(line);
+  };
+  const run = (plan: Plan, overrides: Pick<DeployOptions, 'dryRun' | 'review'>): Promise<Deployment> => {
+    const members = plan.members.filter(({ name }) => options.members.some((member) => member.name === name));
+    return deploy(openWorkspace({ ...workspace, say: sayOnce }, plan), { ...options, ...overrides, members });
+  };
+  const preview = await run(await previewPlanEdit(dir, takeover.edit), { dryRun: true });
+  if (options.dryRun === true) return preview;
+
+  const plan = await editPlan(dir, takeover.edit);
+  await recordFoundCertificates(plan, dir, now());
+  await importRevocations(workspace, takeover.revocations);
+  await applyPlanFiles(workspace, plan);
+  return run(plan, { review: async () => {} });
+}

@@ -1,0 +1,67 @@
+// Which clients a member accepts before and after its takeover. Pure.
+
+import type { Certificate } from '#pki';
+import { haveSameKey, isSignedBy } from '#pki';
+import { memberAltNames } from '../../artifacts/members.js';
+import type { Finding } from '../../errors/finding.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import type { OldMember } from './old-member.js';
+import { isEnabled, valueOfFlag } from './old-settings.js';
+
+/** What members trust after the takeover. */
+export interface NewTrust {
+  readonly root: Certificate;
+  /** The CA that signs the members' new certificates. */
+  readonly signer: Certificate;
+  /** A description of each revoked certificate, by serial number. */
+  readonly revoked: ReadonlyMap<string, string>;
+}
+
+/** What would admit clients that the member rejects now, or break the rolling restart. */
+export function findTrustObstacles(plan: Plan, old: OldMember, { root, revoked }: NewTrust): Finding[] {
+  const findings: Finding[] = [];
+  if (valueOfFlag(old.settings, 'client-cert-allowed-hostname') !== undefined)
+    findings.push({
+      what: 'a takeover would admit the clients that --client-cert-allowed-hostname rejects',
+      hint: 'restrict them with users and roles instead, and restart etcd without that flag',
+    });
+  if (old.trusted?.some((each) => haveSameKey(each, root)) === false)
+    findings.push({
+      what: `a takeover would admit all clients of ${root.commonName}, which is not in its --trusted-ca-file`,
+      hint: 'if that is intended, append that CA to the file',
+    });
+  if (plan.members.length > 1 && old.peer !== undefined && revoked.has(old.peer.serial))
+    findings.push({
+      what: `its peer certificate ${old.peer.serial} is revoked, so members that are taken over would reject it`,
+      hint: 'first replace the certificate in its --peer-cert-file',
+    });
+  return findings;
+}
+
+/** The clients that a takeover affects, apart from those of lost settings. */
+export function describeTrustChanges(plan: Plan, member: Member, old: OldMember, trust: NewTrust): string[] {
+  const { server, trusted = [], settings, revocations } = old;
+  // Members often share one certificate, with the names of all.
+  const certified = plan.members.flatMap((each) => memberAltNames(plan, each, 'server'));
+  const names = [...(server?.names.map(({ value }) => value) ?? []), ...(server?.otherNames ?? [])];
+  const ignoresNames = trusted.length > 0 && !isEnabled(valueOfFlag(settings, 'client-cert-auth'));
+  return [
+    ...trusted
+      .filter((each) => !haveSameKey(each, trust.root))
+      .map(
+        ({ commonName }) => `will no longer have the CA ${commonName} in its trusted CAs, which its clients may need`,
+      ),
+    ...(server === undefined || isSignedBy(server, trust.signer)
+      ? []
+      : [
+          `will present a certificate of ${trust.signer.commonName} instead of ${server.issuer}: its clients have to trust ${trust.root.commonName}`,
+        ]),
+    ...names
+      .filter((name) => !certified.includes(name))
+      .map((name) => `will not have ${name} in its certificate: add the names that clients use to its addresses`),
+    ...[...trust.revoked]
+      .filter(([serial]) => !revocations.has(serial))
+      .map(([, title]) => `will reject ${title}, which is revoked`),
+    ...(ignoresNames ? ['will accept a certificate as the login of the user that it names, without a password'] : []),
+  ].map((line) => `${member.name} ${line}`);
+}

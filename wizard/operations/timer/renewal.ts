@@ -1,0 +1,148 @@
+// Whether certificates on hosts are renewed without anyone's help.
+
+import { join } from 'node:path';
+import { authorityState, readCertificate } from '#pki';
+import { portalArtifacts } from '../../artifacts/portal.js';
+import { readManagedCertificates } from '../../certificates/managed.js';
+import type { Finding } from '../../errors/finding.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import type { Session } from '../../workspace/session.js';
+import { readUpkeepResults } from '../../workspace/upkeep-record.js';
+import { checkRootJobDir } from './root-job.js';
+import {
+  canManageTimers,
+  dirOfTimer,
+  hasSystemd,
+  hasTimer,
+  installTimer,
+  isTimerActive,
+  lingerCommand,
+  startTimer,
+  timerHasIdentity,
+  timerHasPassphrase,
+  timerStartsAtBoot,
+  timerStopsAtLogout,
+  timerUnitName,
+} from './timer.js';
+import { checkUnattendedLogin } from './login.js';
+import { notRunFinding, observeTimerRun, runTimerNow } from './last-run.js';
+
+type Place = Pick<Session, 'dir' | 'signal'>;
+
+const encryptedCaObstacle: Finding = {
+  what: "a timer can't type the passphrase of the CA key",
+  hint: 'save the passphrase in a file that only you can read, which the command takes as --ca-passphrase-file FILE',
+};
+
+async function isCaEncrypted(dir: string): Promise<boolean> {
+  const authority = await authorityState(join(dir, pkiFolder));
+  return authority.state === 'whole' && authority.keyIsEncrypted;
+}
+
+async function checkScheduler(plan: Plan, dir: string): Promise<readonly Finding[]> {
+  const unsafe = await checkRootJobDir(dir);
+  if (unsafe !== undefined) return [unsafe];
+  if (!hasSystemd())
+    return [
+      {
+        what: 'this machine has no systemd for a timer',
+        hint: 'use cron, for which the command prints a line',
+      },
+    ];
+  if (!(await canManageTimers()))
+    return [{ what: "this user's systemd is not running", hint: 'log in directly, not with su or sudo' }];
+  const other = (await dirOfTimer(plan)) ?? dir;
+  if (other === dir) return [];
+  return [
+    { what: `${timerUnitName(plan)} belongs to the cluster of the same name in ${other}`, hint: 'remove that timer' },
+  ];
+}
+
+/** What would keep a timer on this machine from renewing. Each hint is a step towards `quorate upkeep --install`. */
+const findRenewalObstacles = async (plan: Plan, place: Place): Promise<readonly Finding[]> => [
+  ...(await checkUnattendedLogin(plan, place)),
+  ...((await isCaEncrypted(place.dir)) ? [encryptedCaObstacle] : []),
+  ...(await checkScheduler(plan, place.dir)),
+];
+
+/** Installs the timer, and runs it once. DIR must not be locked. @returns the obstacles; none if that run succeeded */
+export async function scheduleRenewal(plan: Plan, place: Place): Promise<readonly Finding[]> {
+  const { dir } = place;
+  // An existing timer may have a passphrase file or a key, which a new one would lack.
+  const hasPassphrase = (await hasTimer(plan, dir)) && (await timerHasPassphrase(plan));
+  const obstacles = (await findRenewalObstacles(plan, place)).filter(
+    (each) => each !== encryptedCaObstacle || !hasPassphrase,
+  );
+  if (obstacles.length > 0) return obstacles;
+  const isKept = hasPassphrase || ((await hasTimer(plan, dir)) && (await timerHasIdentity(plan)));
+  await (isKept ? startTimer(plan) : installTimer({ plan, dir, passphraseFile: undefined }));
+  const run = await runTimerNow(plan, place);
+  if (run.kind === 'not run') return [notRunFinding(plan, run.reason)];
+  if (run.kind === 'running')
+    return [
+      {
+        what: `the first run of ${timerUnitName(plan)} has not finished`,
+        hint: `check ${command('upkeep --status')} later`,
+      },
+    ];
+  if (run.errors.length === 0) return [];
+  return [
+    { what: `the first run of ${timerUnitName(plan)} failed`, hint: `fix what ${command('upkeep --status')} reports` },
+  ];
+}
+
+const lacksPassphrase = async (plan: Plan, dir: string): Promise<boolean> =>
+  (await isCaEncrypted(dir)) && !(await timerHasPassphrase(plan));
+
+/** Why the installed timer does not run upkeep, now or after a logout or reboot. */
+export async function findTimerProblem(plan: Plan, dir: string): Promise<Finding | undefined> {
+  const timer = timerUnitName(plan);
+  if (!(await isTimerActive(plan))) return { what: `${timer} is not active` };
+  if (!(await timerStartsAtBoot(plan))) return { what: `${timer} is not enabled, so it stops at the next reboot` };
+  const run = await observeTimerRun(plan, dir);
+  if (run.kind === 'not run') return notRunFinding(plan, run.reason);
+  return timerStopsAtLogout()
+    ? { what: `${timer} runs only while you are logged in`, hint: lingerCommand() }
+    : undefined;
+}
+
+/** Why nothing renews the certificates, with the step before `quorate upkeep --install`; undefined if something does. */
+export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding | undefined> {
+  const { dir } = place;
+  const { hosts: lastUpload } = await readUpkeepResults(dir);
+  // cron or another administrator may run upkeep. If it does not run again, it is reported as late.
+  if (!(await hasTimer(plan, dir)))
+    return lastUpload === undefined || lastUpload.manualOnly ? { what: 'renewal is not scheduled' } : undefined;
+  if (await lacksPassphrase(plan, dir))
+    return { ...encryptedCaObstacle, what: 'the timer lacks the passphrase of the CA key' };
+  if ((plan.admins?.length ?? 0) > 1 && !(await timerHasIdentity(plan)))
+    return {
+      what: 'the timer stops when another administrator changes the cluster',
+      hint: 'give the command your age key, as --identity FILE',
+    };
+  const problem = await findTimerProblem(plan, dir);
+  if (problem !== undefined) return problem;
+  return lastUpload?.errors.length === 0 ? undefined : (await checkUnattendedLogin(plan, place))[0];
+}
+
+/** What keeps the installed timer from renewing on the hosts of these members. */
+export const findTimerObstacles = async (
+  plan: Plan,
+  names: readonly string[],
+  place: Place,
+): Promise<readonly Finding[]> =>
+  (await hasTimer(plan, place.dir))
+    ? checkUnattendedLogin({ ...plan, members: plan.members.filter(({ name }) => names.includes(name)) }, place)
+    : [];
+
+/** The day on which the first certificate that upkeep would renew expires. Some are valid for less than `pki.certDays`. */
+export async function firstExpiryDay(plan: Plan, dir: string): Promise<string | undefined> {
+  const held = (await readManagedCertificates(plan, dir, new Date())).filter(({ standing }) => standing !== 'revoked');
+  const portal = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority');
+  const portalCa = portal && (await readCertificate(join(dir, portal.path)).catch(() => undefined));
+  return [portalCa, ...held.map(({ certificate }) => certificate)]
+    .flatMap((each) => each?.notAfter.toISOString().slice(0, 10) ?? [])
+    .sort()[0];
+}

@@ -1,0 +1,89 @@
+// The member that `quorate deploy` has installed on this machine, as root sees it without DIR.
+
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
+import { type Certificate, isSignedBy, pathExists, readCertificate, readCertificates, readTextIfPresent } from '#pki';
+import { WizardError } from '../../../errors/errors.js';
+import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../../plan/address.js';
+import type { EngineName } from '../../../plan/plan.js';
+import { type HostUpkeepSettings, hostUpkeepSchema } from '../../../runtime/host-upkeep.js';
+import { parseJson } from '../../../util/input.js';
+import { authorityKeyId } from '../../../workspace/cluster-authorities.js';
+import { memberFiles, upkeepFiles } from '../../../workspace/layout.js';
+
+export const defaultHostFolder = '/etc/quorate';
+
+export interface HostInstallation {
+  readonly folder: string;
+  readonly cluster: string;
+  readonly member: string;
+  readonly engine: EngineName;
+  readonly dataFolder: string;
+  /** The member's own endpoint, as reached from this machine. */
+  readonly endpoint: string;
+  /** The other members' endpoints, assuming the same client port. Used if the cluster can't list its members. */
+  readonly likelyEndpoints: readonly string[];
+  /** Root's certificate, with `upkeep.onHosts`. */
+  readonly client: { readonly ca: string; readonly certificate: string; readonly key: string } | undefined;
+  readonly upkeep: HostUpkeepSettings | undefined;
+}
+
+/** @returns undefined if the folder has no settings of a member that this user can read */
+export async function readInstallation(folder: string): Promise<HostInstallation | undefined> {
+  const text = await readTextIfPresent(join(folder, memberFiles.environment)).catch(() => undefined);
+  const settings = parseEnv(text ?? '') as Readonly<Record<string, string | undefined>>;
+  const { ETCD_NAME: member, ETCD_DATA_DIR: dataFolder, ETCD_INITIAL_CLUSTER_TOKEN: cluster } = settings;
+  const listener = settings.ETCD_LISTEN_CLIENT_URLS?.split(',').at(-1) ?? '';
+  if (member === undefined || dataFolder === undefined || cluster === undefined || !URL.canParse(listener))
+    return undefined;
+  const [host, port] = [hostOfUrl(new URL(listener)), httpsPortOf(new URL(listener))];
+  const local = isUnspecified(host) ? '127.0.0.1' : host;
+  const peers = (settings.ETCD_INITIAL_CLUSTER ?? '').split(',').map((entry) => entry.split('='));
+  const [certificate, key] = [join(folder, upkeepFiles.certificate), join(folder, upkeepFiles.key)];
+  return {
+    folder,
+    cluster,
+    member,
+    engine: settings.ETCD_INITIAL_ACCESS_FILE === undefined ? 'etcd' : 'included',
+    dataFolder,
+    endpoint: (await isCertifiedFor(folder, local))
+      ? httpsUrl(local, port)
+      : (settings.ETCD_ADVERTISE_CLIENT_URLS ?? listener),
+    likelyEndpoints: peers.flatMap(([name, url = '']) =>
+      name === member || !URL.canParse(url) ? [] : [httpsUrl(hostOfUrl(new URL(url)), port)],
+    ),
+    client: (await pathExists(key)) ? { ca: join(folder, memberFiles.ca), certificate, key } : undefined,
+    upkeep: parseJson(hostUpkeepSchema, (await readTextIfPresent(join(folder, upkeepFiles.settings))) ?? ''),
+  };
+}
+
+/** A CA with name constraints may forbid loopback addresses. An unreadable certificate is reported elsewhere. */
+const isCertifiedFor = (folder: string, host: string): Promise<boolean> =>
+  readCertificate(join(folder, memberFiles.serverCertificate)).then(
+    ({ names }) => names.some(({ value }) => value === host),
+    () => true,
+  );
+
+/** By name: `server`, `peer`, and `admin` if there is one. */
+export const certificatePaths = ({ folder, client }: HostInstallation): Readonly<Record<string, string>> => ({
+  server: join(folder, memberFiles.serverCertificate),
+  peer: join(folder, memberFiles.peerCertificate),
+  ...(client && { admin: client.certificate }),
+});
+
+/** The first to expire of the CAs above the member's certificate. During a rotation, the host also trusts others. */
+export async function readHostCa({ folder }: HostInstallation): Promise<Certificate | undefined> {
+  const chain = await readCertificates(join(folder, memberFiles.serverCertificate));
+  const trusted = await readCertificates(join(folder, memberFiles.ca));
+  const roots = trusted.filter((ca) => chain.some((each) => isSignedBy(each, ca)));
+  return [...chain.slice(1), ...roots].sort((a, b) => +a.notAfter - +b.notAfter)[0];
+}
+
+/** The key ID of the CA that issued the member's certificate. @throws WizardError `files-refused` · PkiError */
+export async function readHostAuthority({ folder }: HostInstallation): Promise<string> {
+  const [path, caPath] = [join(folder, memberFiles.serverCertificate), join(folder, memberFiles.ca)];
+  const [leaf, ...chain] = await readCertificates(path);
+  const issuer = [...chain, ...(await readCertificates(caPath))].find((ca) => isSignedBy(leaf, ca));
+  if (issuer === undefined) throw new WizardError('files-refused', `${path} was not issued by a CA in ${caPath}`);
+  return authorityKeyId(issuer.pem);
+}

@@ -1,0 +1,38 @@
+import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import type { SnapshotStatus } from '#cluster/snapshots';
+import { enginesByName } from '../../../engine/engines.js';
+import { WizardError } from '../../../errors/errors.js';
+import { writeSnapshot } from '../../../client/snapshot-save.js';
+import { findProcessesByEnv } from '../../../workspace/process-identity.js';
+import type { HostInstallation } from './installation.js';
+
+/**
+ * Saves the store of a member that does not serve. It works on a copy, because root must leave no files in the data folder.
+ * @throws WizardError `busy` if its process runs, `files-refused` · ClusterError
+ */
+export async function saveSnapshotFromDataDir(
+  { engine, dataFolder, member }: HostInstallation,
+  target: Parameters<typeof writeSnapshot>[2],
+): Promise<SnapshotStatus> {
+  const requireStopped = async (): Promise<void> => {
+    if ((await findProcessesByEnv('ETCD_DATA_DIR', [dataFolder])).length === 0) return;
+    throw new WizardError('busy', `${member} runs, but does not serve`, {
+      hint: 'stop its unit with systemctl, then run the same command again',
+    });
+  };
+  await requireStopped();
+  if (!(await enginesByName[engine].hasData(dataFolder)))
+    throw new WizardError('files-refused', `${dataFolder} has no data`);
+  const copy = await mkdtemp(join(dirname(target.path), '.quorate-'));
+  try {
+    await cp(dataFolder, copy, {
+      recursive: true,
+      filter: (path) => !/^(retired-.*|restored|lost\+found|wal)$/.test(basename(path)),
+    });
+    await requireStopped();
+    return await writeSnapshot(enginesByName[engine].snapshotOfData(copy, copy), dataFolder, target);
+  } finally {
+    await rm(copy, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,38 @@
+import type { Engine } from './engine/engine.js';
+import { engineFor } from './engine/engines.js';
+import type { Plan } from './plan/plan.js';
+import type { Runtime } from './runtime/runtime.js';
+import { runtimeFor } from './runtime/runtimes.js';
+import { previewPlanEdit } from './workspace/plan-store.js';
+import type { Session } from './workspace/session.js';
+
+/** One cluster, as an operation sees it: DIR with its plan, and the engine and runtime that follow from the plan. */
+export interface Workspace extends Session {
+  readonly plan: Plan;
+  readonly engine: Engine;
+  readonly runtime: Runtime;
+}
+
+/** Open it again after the plan has changed. */
+export function openWorkspace(
+  { dir, signal, now, passphrases, confirm, report, say, progress }: Session,
+  plan: Plan,
+): Workspace {
+  return {
+    dir,
+    signal,
+    now,
+    passphrases,
+    confirm,
+    report,
+    say,
+    progress,
+    plan,
+    engine: engineFor(plan),
+    runtime: runtimeFor(plan),
+  };
+}
+
+/** With the plan that DIR has now, after an operation may have edited it. */
+export const reopenWorkspace = async (session: Session): Promise<Workspace> =>
+  openWorkspace(session, await previewPlanEdit(session.dir, (text) => text));
