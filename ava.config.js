@@ -69,7 +69,7 @@ export default {
   typescript: { rewritePaths: { 'test/': 'dist/test/' }, compile: false },
   require: [
     [
-      './dist/test/worker.js',
+      './dist/test/support/worker.js',
       {
         interop: [
           ...interopPrefixes,

@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { releasedMain } from '../test/interop/released.js';
+import { releasedMain } from '../test/support/released.js';
 import { bootServers } from '../test/servers/boot.js';
 import { type Cluster, type EngineName, engines, quorate } from './clusters.js';
 import { median } from './figures.js';

@@ -2,7 +2,7 @@
 // prints "ready" once all are connected.
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { callFrames, opening, rawConnection } from '../test/raw-http2.js';
+import { callFrames, opening, rawConnection } from '../test/support/raw-http2.js';
 import { type Access, call, connectAll, type Request } from './client.js';
 import { put, range } from './requests.js';
 

@@ -1,4 +1,4 @@
-// How long test files take. test/worker.ts records each run; test/durations.json keeps the figures that order the queue.
+// How long test files take. test/support/worker.ts records each run; test/durations.json keeps the figures that order the queue.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 export const recordedFile = 'dist/test/durations.tsv';
@@ -6,7 +6,7 @@ const savedFile = 'test/durations.json';
 /** Shorter files run last, in any order. */
 const minSavedSeconds = 10;
 
-/** `/src/test/pki/csr.test.ts` -> `pki/csr` @param {string} path @returns {string} */
+/** `/src/test/pki/csr.integration.test.ts` -> `pki/csr` @param {string} path @returns {string} */
 export const testName = (path) => path.replaceAll('\\', '/').replace(/^(.*\/)?test\/|\.test\.[jt]s$/g, '');
 
 /** @returns {Record<string, number>} seconds by name */

@@ -9,7 +9,7 @@ import type { ExecutionContext } from 'ava';
 import { type Browser, chromium } from 'playwright-core';
 import { bootServers } from '../test/servers/boot.js';
 import { giveKey, installQuorate, openShell, slowMs } from '../test/servers/workstation.js';
-import { choose } from '../test/wizard/cli/commands/tmux.js';
+import { choose } from '../test/support/tmux.js';
 import { mainScriptPath } from '../wizard/version.js';
 
 const images = resolve('docs/images');

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { testTexts } from './marks.js';
 
 /** Of other stores, and of the program alone. */

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../certificates.js';
-import { freePorts } from '../ports.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { freePorts } from '../support/ports.js';
+import { main } from '../support/quorate.js';
 import { Server } from './server.js';
 
 // One member of each engine, in clear, alone in its cluster: what they are told and asked is the same.

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { copyFolder, execute, type Output } from '../lifecycle/processes.js';
-import { freePorts } from '../ports.js';
+import { freePorts } from '../support/ports.js';
 import { localSite, type Site, type SiteKind, serverSite } from './site.js';
 
 export interface Member {

@@ -1,5 +1,5 @@
 import { engineNames } from '../../wizard/plan/values.js';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { testTopic } from './run.js';
 import { topics } from './table.js';
 

@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { openCluster } from '../../wizard/library/open.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import type { Judge } from '../judges.js';
+import type { Judge } from '../support/required-tools.js';
 import { digests, readTree } from '../lifecycle/processes.js';
 import { Cluster } from './cluster.js';
 import { checkOneCluster, oldKit, processIds, request } from './observe.js';

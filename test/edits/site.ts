@@ -4,7 +4,7 @@ import { LocalSite } from '../lifecycle/local-site.js';
 import type { CommandLine, Output } from '../lifecycle/processes.js';
 import { bootServers, type Server } from '../servers/boot.js';
 import { withCommandHost } from '../servers/quorate.js';
-import { runHere } from '../wizard/cli/commands/quorate.js';
+import { runHere } from '../support/quorate.js';
 
 export type SiteKind = 'local' | 'servers';
 

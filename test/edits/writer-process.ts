@@ -2,7 +2,7 @@
 // It retries as applications do, and fails if a put is never acknowledged.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { RetryingClient } from '../retrying-client.js';
+import { RetryingClient } from '../support/retrying-client.js';
 
 const pauseMs = 20;
 

@@ -1,4 +1,4 @@
-import type { Ended } from '../wizard/cli/commands/quorate.js';
+import type { Ended } from '../support/quorate.js';
 import type { LocalCluster } from './local-cluster.js';
 
 // What a command came to, without what differs from cluster to cluster: ids, terms, ports, sizes, times.

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import type { Judge } from '../judges.js';
+import type { Judge } from '../support/required-tools.js';
 import { comparable } from './answers.js';
 import { LocalCluster } from './local-cluster.js';
 import { readStory, type Step } from './stories.js';

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { Backend } from '../../cluster/store/index.js';
-import { judge } from '../judges.js';
-import type { Ended } from '../wizard/cli/commands/quorate.js';
+import { judge } from '../support/required-tools.js';
+import type { Ended } from '../support/quorate.js';
 import { LocalCluster } from './local-cluster.js';
 
 // One member's data is changed on its disk: what the others find, and what etcdctl says then.

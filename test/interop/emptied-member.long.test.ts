@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { readMemberPid } from '../../wizard/workspace/pid-files.js';
 import { LocalCluster } from './local-cluster.js';
-import { until } from './until.js';
+import { until } from '../support/until.js';
 
 test('a member whose data folder was emptied does not outvote a write that it had acknowledged', async (t) => {
   t.timeout(180_000);

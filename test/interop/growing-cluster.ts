@@ -6,8 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { folderOf, issue, makeAuthority } from '../cluster/tls/certificates.js';
-import { freePort } from '../ports.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { freePort } from '../support/ports.js';
+import { main } from '../support/quorate.js';
 
 const run = promisify(execFile);
 const patienceMs = 60_000;

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { EtcdClient } from '#cluster';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { GrowingCluster } from './growing-cluster.js';
 
 const judged = judge('etcdctl');

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { seededRandom } from '../cluster/raft/seeded-random.js';
+import { seededRandom } from '../support/seeded-random.js';
 import { checkCopies } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';

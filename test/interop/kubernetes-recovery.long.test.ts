@@ -7,10 +7,10 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
 import { stopMembers } from '../../wizard/runtime/local/member-process.js';
-import { temporaryFolder } from '../certificates.js';
-import { judge } from '../judges.js';
-import type { TestCluster } from '../wizard/run/cluster.js';
-import { prepared } from '../wizard/run/prepared.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { judge } from '../support/required-tools.js';
+import type { TestCluster } from '../support/local-cluster.js';
+import { prepared } from '../support/prepared-cluster.js';
 import { startApiServer } from './api-server.js';
 
 const maps = '/api/v1/namespaces/default/configmaps';

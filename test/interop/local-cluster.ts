@@ -15,8 +15,8 @@ import { logPath } from '../../wizard/runtime/local/member-log.js';
 import { startMember } from '../../wizard/runtime/local/member-process.js';
 import { kitFiles } from '../../wizard/workspace/layout.js';
 import { readMemberPid } from '../../wizard/workspace/pid-files.js';
-import { freePorts } from '../ports.js';
-import { type Ended, main, quorate } from '../wizard/cli/commands/quorate.js';
+import { freePorts } from '../support/ports.js';
+import { type Ended, main, quorate } from '../support/quorate.js';
 
 /** What every cluster of these tests is told of users and roles. */
 const access = {

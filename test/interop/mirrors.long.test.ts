@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import test from 'ava';
 import { keysWithPrefix } from '#cluster';
 import { kitFiles } from '../../wizard/workspace/layout.js';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { LocalCluster } from './local-cluster.js';
-import { until } from './until.js';
+import { until } from '../support/until.js';
 
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
 // conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf

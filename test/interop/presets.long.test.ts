@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { patroniSettings } from '#templates';
-import { judge } from '../judges.js';
-import { freePort } from '../ports.js';
-import { startProgram } from '../programs.js';
-import { inKit, shell } from '../shell.js';
-import { temporaryFolder } from '../wizard/apply/folder.js';
+import { judge } from '../support/required-tools.js';
+import { freePort } from '../support/ports.js';
+import { startProgram } from '../support/programs.js';
+import { inKit, shell } from '../support/shell.js';
+import { temporaryFolder } from '../support/folders.js';
 import { done, jsonOf } from '../wizard/portal/kits.js';
-import { eventually, plannedCluster, rootClient } from '../wizard/run/cluster.js';
+import { eventually, plannedCluster, rootClient } from '../support/local-cluster.js';
 
 async function withPreset(
   t: ExecutionContext,

@@ -1,4 +1,4 @@
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { Comparison } from './comparison.js';
 
 // One member of each engine, whose stores may grow to 16 MiB.

@@ -4,8 +4,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import type { TlsFiles } from '../certificates.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import type { TlsFiles } from '../support/certificates.js';
+import { main } from '../support/quorate.js';
 
 const run = promisify(execFile);
 

@@ -4,9 +4,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../certificates.js';
-import { asRoot } from '../judges.js';
-import { freePort } from '../ports.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { asRoot } from '../support/required-tools.js';
+import { freePort } from '../support/ports.js';
 
 export const withSshd = asRoot('sshd', 'ssh', 'unshare', 'tmux');
 export const passphrase = 'open sesame';

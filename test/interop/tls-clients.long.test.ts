@@ -4,15 +4,15 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
-import { judge } from '../judges.js';
-import { keyTypesIn } from '../keys.js';
-import { freePort } from '../ports.js';
-import { startProgram } from '../programs.js';
-import { shared } from '../shared.js';
-import { shell } from '../shell.js';
-import { copyOut } from '../wizard/certificates/kit-copies.js';
+import { judge } from '../support/required-tools.js';
+import { keyTypesIn } from '../support/keys.js';
+import { freePort } from '../support/ports.js';
+import { startProgram } from '../support/programs.js';
+import { shared } from '../support/shared-fixture.js';
+import { shell } from '../support/shell.js';
+import { copyOut } from '../support/kit-copies.js';
 import { done } from '../wizard/portal/kits.js';
-import { eventually, plannedCluster } from '../wizard/run/cluster.js';
+import { eventually, plannedCluster } from '../support/local-cluster.js';
 import { startApiServer } from './api-server.js';
 
 interface Site {

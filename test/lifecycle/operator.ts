@@ -3,7 +3,7 @@ import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
-import { main, runHere } from '../wizard/cli/commands/quorate.js';
+import { main, runHere } from '../support/quorate.js';
 import { hintOf, pendingCommand } from './instructions.js';
 import { digest, digests, execute, type Output, readTree } from './processes.js';
 import type { Site } from './site.js';

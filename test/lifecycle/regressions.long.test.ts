@@ -1,4 +1,4 @@
-import { type Judge, judge } from '../judges.js';
+import { type Judge, judge } from '../support/required-tools.js';
 import { onServers } from '../servers/servers.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';

@@ -1,4 +1,4 @@
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { search, setting } from './trials.js';
 

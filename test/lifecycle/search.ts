@@ -1,5 +1,5 @@
-import { releasedMain } from '../interop/released.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { releasedMain } from '../support/released.js';
+import { main } from '../support/quorate.js';
 import { SequenceArbitrary } from './generator.js';
 import type { Engine } from './model.js';
 import { runSequence } from './run.js';

@@ -1,4 +1,4 @@
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { onServers } from '../servers/servers.js';
 import { testSequence } from './replay.js';
 import { writtenSequences } from './written.js';

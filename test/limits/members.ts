@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder, testAuthority } from '../certificates.js';
+import { temporaryFolder, testAuthority } from '../support/certificates.js';
 import { written } from '../interop/single-member.js';
-import { until } from '../interop/until.js';
-import { freePort } from '../ports.js';
+import { until } from '../support/until.js';
+import { freePort } from '../support/ports.js';
 
 const main = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
 

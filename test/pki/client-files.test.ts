@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, symlinkSync, writeFileSync } from 'node:fs';
 import { ensureFolder, PkiError, readBundle, readClientFiles, replaceFile } from '#pki';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { authority, workshop } from './workshop.js';
 
 const openssl = judge('openssl');

@@ -13,7 +13,7 @@ import {
   writeNewFile,
 } from '#pki';
 import { writeNewFiles } from '../../pki/files/write-files.js';
-import { mountNamespace, withMountNamespace } from '../mounts.js';
+import { mountNamespace, withMountNamespace } from '../support/mounts.js';
 import { ask, freshFolder, now } from './setting.js';
 
 // Serial: some of these change who this process is.

@@ -3,7 +3,7 @@ import { get } from 'node:https';
 import { createServer, type SecureContextOptions } from 'node:tls';
 import type { ExecutionContext } from 'ava';
 import { startMember } from '../interop/single-member.js';
-import { freePort } from '../ports.js';
+import { freePort } from '../support/ports.js';
 import type { Bench } from './setting.js';
 
 /** A certificate and its key, as `issue` returns them. */

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
-import { temporaryFolder } from '../certificates.js';
-import { judge } from '../judges.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { judge } from '../support/required-tools.js';
 
 judge('openssl').test('a certificate with malformed alternative names is unreadable on every Node.js', async (t) => {
   const folder = await temporaryFolder(t);

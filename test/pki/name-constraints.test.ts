@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { createAuthority, type PkiError, parseSubtree, type Subtree } from '#pki';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { ask, freshFolder } from './setting.js';
 import { leaf, workshop } from './workshop.js';
 

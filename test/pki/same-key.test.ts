@@ -2,9 +2,9 @@ import { createPrivateKey } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { haveSameKey } from '../../pki/index.js';
-import { temporaryFolder, testAuthority } from '../certificates.js';
-import { opensslFiles } from '../hand-made-etcd.js';
-import { judge } from '../judges.js';
+import { temporaryFolder, testAuthority } from '../support/certificates.js';
+import { opensslFiles } from '../support/hand-made-etcd.js';
+import { judge } from '../support/required-tools.js';
 
 judge('openssl').test('a key can still be loaded after keys of different types were compared', async (t) => {
   const folder = await temporaryFolder(t);

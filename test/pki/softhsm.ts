@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 
 // SoftHSM 2: a token in files, from Debian.
 

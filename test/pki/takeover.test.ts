@@ -11,7 +11,7 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { ask, freshFolder } from './setting.js';
 import { authority, ec, type Piece, type Wanted, workshop } from './workshop.js';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import type { PkiError } from '#pki';
 import { decodeText, readText } from '#pki';
-import { temporaryFolder } from '../wizard/apply/folder.js';
+import { temporaryFolder } from '../support/folders.js';
 
 const words = 'prefix: /müller/\n名前\n';
 

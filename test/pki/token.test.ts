@@ -13,7 +13,7 @@ import {
   tokenUriProblems,
 } from '#pki';
 import { type Handle, loadModule, pkcs11Constants } from '../../pki/token/cryptoki.js';
-import { unavailable } from '../judges.js';
+import { unavailable } from '../support/required-tools.js';
 import { ask, freshFolder } from './setting.js';
 import { canSpeak, makeToken, modulePath, softhsm, type Token } from './softhsm.js';
 import { authority, workshop } from './workshop.js';

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmod, rm, writeFile } from 'node:fs/promises';
 import test from 'ava';
 import { type Finding, inspectKeyPair, readCertificate } from '#pki';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { type Bench, bench, later, now } from './setting.js';
 
 const openssl = judge('openssl');

@@ -5,8 +5,8 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { temporaryFolder } from '../certificates.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { main } from '../support/quorate.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 

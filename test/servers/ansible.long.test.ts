@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { engineNames } from '../../wizard/plan/values.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { main } from '../support/quorate.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { main } from '../support/quorate.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';

@@ -3,7 +3,7 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { main } from '../support/quorate.js';
 import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 

@@ -2,7 +2,7 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
 import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers } from './servers.js';

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { load, RetryingClient } from '../retrying-client.js';
+import { load, RetryingClient } from '../support/retrying-client.js';
 
 // node load.js KIT USER ENDPOINT…: a program for the admin's machine. Puts and reads back until its standard input ends, then prints what became of it.
 

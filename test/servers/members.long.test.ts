@@ -12,8 +12,8 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../certificates.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { main } from '../support/quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
 
 const execute = promisify(execFile);

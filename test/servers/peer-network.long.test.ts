@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
-import { until } from '../interop/until.js';
+import { until } from '../support/until.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.js';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { releasedMain } from '../interop/released.js';
+import { releasedMain } from '../support/released.js';
 import { nodeAddress as address, startKubelet } from './node.js';
 import { adminAt, adminIn } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';

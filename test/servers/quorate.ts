@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../certificates.js';
-import { main } from '../wizard/cli/commands/quorate.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { main } from '../support/quorate.js';
 import type { Servers } from './servers.js';
 
 interface Output {

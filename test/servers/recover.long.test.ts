@@ -11,7 +11,7 @@ import { Backend } from '../../cluster/store/index.js';
 import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';

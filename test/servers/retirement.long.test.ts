@@ -1,7 +1,7 @@
 import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeBlocks } from '../markdown.js';
-import { choose } from '../wizard/cli/commands/tmux.js';
+import { codeBlocks } from '../support/markdown.js';
+import { choose } from '../support/tmux.js';
 import { bootServers, onServersWith, type Server } from './servers.js';
 import { giveKey, installQuorate, openShell, slowMs } from './workstation.js';
 

@@ -3,9 +3,9 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../certificates.js';
-import { until } from '../interop/until.js';
-import { certificateAt, type KitCopy, kitIn } from '../wizard/certificates/kit-copies.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { until } from '../support/until.js';
+import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Judge, judge, unavailable } from '../judges.js';
+import { type Judge, judge, unavailable } from '../support/required-tools.js';
 import { bootTimeoutMs, script } from './boot.js';
 
 // Servers for tests: containers on this machine that boot systemd and sshd in about two seconds, each with an address of its own.

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { type Admin, adminAt, adminIn } from './quorate.js';
 import type { Server, Servers } from './servers.js';
 

@@ -2,7 +2,7 @@ import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { engineNames } from '../../wizard/plan/values.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { eventually, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers } from './servers.js';

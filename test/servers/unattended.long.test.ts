@@ -7,9 +7,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../certificates.js';
-import { main } from '../wizard/cli/commands/quorate.js';
-import { eventually } from '../wizard/run/cluster.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { main } from '../support/quorate.js';
+import { eventually } from '../support/local-cluster.js';
 import { bootServers, onServersWith } from './servers.js';
 import { fakeTimeVariables, shiftGoProgram, shiftServerClock } from './shifted-clock.js';
 

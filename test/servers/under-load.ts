@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import type { LoadResult } from '../retrying-client.js';
+import type { LoadResult } from '../support/retrying-client.js';
 import type { Servers } from './servers.js';
 
 const loadProgram = fileURLToPath(new URL('load.js', import.meta.url));

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { SourceFiles } from '../../wizard/doctor/settings/sources/files.js';
 import { findLaunchesInFile } from '../../wizard/doctor/settings/sources/read.js';
-import { temporaryFolder } from '../wizard/apply/folder.js';
+import { temporaryFolder } from '../support/folders.js';
 import { writeFiles } from '../wizard/doctor/settings/examine.js';
 import { bootServers, onServers } from './servers.js';
 

@@ -7,7 +7,7 @@ import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/arc
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../certificates.js';
+import { temporaryFolder } from '../support/certificates.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { underLoad } from './under-load.js';

@@ -3,10 +3,10 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../wizard/apply/folder.js';
-import { main } from '../wizard/cli/commands/quorate.js';
-import { eventually } from '../wizard/run/cluster.js';
-import { writeState } from '../wizard/state.js';
+import { temporaryFolder } from '../support/folders.js';
+import { main } from '../support/quorate.js';
+import { eventually } from '../support/local-cluster.js';
+import { writeState } from '../support/state.js';
 import { bootServers, onServers, type Server } from './servers.js';
 
 const execute = promisify(execFile);

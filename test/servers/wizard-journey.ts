@@ -1,9 +1,9 @@
 import type { ExecutionContext } from 'ava';
 import { defaultEtcdVersion } from '../../wizard/engine/etcd-versions.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../certificates.js';
-import { choose } from '../wizard/cli/commands/tmux.js';
-import { writeEtcdMirror } from '../wizard/program/etcd-mirror.js';
+import { temporaryFolder } from '../support/certificates.js';
+import { choose } from '../support/tmux.js';
+import { writeEtcdMirror } from '../wizard/packaging/etcd-mirror.js';
 import { bootServers } from './servers.js';
 import {
   giveKey,

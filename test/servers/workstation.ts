@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { main } from '../wizard/cli/commands/quorate.js';
-import { answer, openPane, type Pane } from '../wizard/cli/commands/tmux.js';
+import { main } from '../support/quorate.js';
+import { answer, openPane, type Pane } from '../support/tmux.js';
 import type { Server, Servers } from './servers.js';
 
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'>;

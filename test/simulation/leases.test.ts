@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
 import { type LeaseId, leaseId } from '../../cluster/numbers.js';
-import { seededRandom } from '../cluster/raft/seeded-random.js';
+import { seededRandom } from '../support/seeded-random.js';
 import { get } from '../cluster/store/operations.js';
 import { Hazards } from './hazards.js';
 import { SimulatedHost } from './host.js';

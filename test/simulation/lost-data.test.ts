@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
 import { noMember } from '../../cluster/numbers.js';
-import { seededRandom } from '../cluster/raft/seeded-random.js';
+import { seededRandom } from '../support/seeded-random.js';
 import { get, put } from '../cluster/store/operations.js';
 import { SimulatedHost } from './host.js';
 import { SimulatedNetwork } from './network.js';

@@ -4,7 +4,7 @@ import type { Replica } from '../../cluster/member/replica.js';
 import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
 import { type MemberId, noMember } from '../../cluster/numbers.js';
 import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
-import { seededRandom } from '../cluster/raft/seeded-random.js';
+import { seededRandom } from '../support/seeded-random.js';
 import { Changer } from './changer.js';
 import { faultsOf } from './checks.js';
 import { Client } from './clients.js';

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 
 const folder = fileURLToPath(new URL('../../../templates/host', import.meta.url));
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { type CertificateUnits, certificateUnits, type MemberUnit, memberUnit, TemplateError } from '#templates';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 import { verified } from './systemd.js';
 

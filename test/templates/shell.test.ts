@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { environmentFile, type Kit, kitEnvironment, kitReadme, quoteShellIfNeeded, TemplateError } from '#templates';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 
 /** What a shell has in a variable after it has sourced a file: everything up to the NUL. */

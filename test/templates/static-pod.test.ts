@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import test from 'ava';
 import { parse } from 'yaml';
 import { type StaticPod, staticPod } from '#templates';
-import { judge } from '../judges.js';
+import { judge } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 
 const pod: StaticPod = {

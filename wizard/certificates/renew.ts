@@ -4,7 +4,6 @@ import { withDirLedger } from '../workspace/authority.js';
 import { issuedFolder } from '../workspace/layout.js';
 import { readKnownChains } from './ca-checks.js';
 import type { ManagedCertificate } from './managed.js';
-import { join } from 'node:path';
 import { replaceKeyPair } from '#pki';
 import { openIssuer } from '../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../artifacts/kinds/certificate.js';
@@ -17,7 +16,6 @@ import { requirePeerNameKept } from '../runtime/peer-domain.js';
 import { membersFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
-import type { ManagedCertificate } from './managed.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
   readonly held: readonly ManagedCertificate[];

@@ -11,7 +11,6 @@ import { readPlan } from '../cli/commands/plan-file.js';
 import { attempt, runUntilDone } from './run-task.js';
 import { dayMs } from '#pki';
 import type { SuppliedCa } from '../certificates/ca.js';
-import type { ExitCode } from '../errors/errors.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { usageError } from '../errors/usage.js';
@@ -30,17 +29,15 @@ import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
 import { gatherMachineFacts } from '../cli/prompts/machine-facts.js';
 import { otherSetups } from './questions/other-setups.js';
 import { findingText } from '../cli/prompts/screen-reader.js';
-import { type Answer, backAnswer, type Prompter, type Question } from '../cli/prompts/question.js';
+import { type Answer, type Prompter, type Question } from '../cli/prompts/question.js';
 import { serverFacts } from './questions/server-questions.js';
 import { summarizePlan } from './questions/summary.js';
 import { createChoiceQuestion } from '../cli/prompts/question.js';
 import { nextUserId } from './questions/user-questions.js';
 import { reportError } from '../cli/report.js';
-import type { Context } from '../cli/command.js';
 import type { Options } from '../cli/catalogue/options.js';
 import { createSetupChecks } from './checks.js';
 import { answersFromOptions } from './given-answers.js';
-import { runUntilDone } from './run-task.js';
 
 export interface Setup {
   readonly plan: Plan;

@@ -9,7 +9,7 @@ import { withDir } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
-import { currentSshPool, withSshPool } from '../runtime/ssh/ssh-pool.js';
+import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { PassphraseSource } from '../workspace/authority.js';
 import { planFile } from '../workspace/layout.js';
 import type { Reporter, Session } from '../workspace/session.js';

@@ -11,7 +11,6 @@ import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import type { GuardOptions } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
 import { readDirKeyType } from '../workspace/key-type.js';
 import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';

@@ -5,7 +5,6 @@ import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile }
 import { findExistingPortalFolder } from '../access/records/existing-portal.js';
 import type { Plan } from '../plan/plan.js';
 import { portalFiles, portalFolder } from '../workspace/layout.js';
-import { join } from 'node:path';
 import { recordDeclaredAccess } from '../access/ever-declared.js';
 import { openHistoryFile } from '../access/history/file.js';
 import { synchronizePortal } from '../access/records/synchronize.js';
@@ -13,7 +12,6 @@ import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
 import { applyArtifacts } from '../artifacts/apply.js';
 import { artifactTitle } from '../artifacts/kinds.js';
 import { command } from '../errors/hints.js';
-import type { Plan } from '../plan/plan.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';

@@ -2,7 +2,7 @@ import { type Plan, rootUserAndRole } from './plan.js';
 import { toFlowYaml } from './yaml-cuts.js';
 import { Document, isCollection, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
 import { classicalKeyTypes, invisibleCharacters } from '#pki';
-import type { Member, Plan, User } from './plan.js';
+import type { Member, User } from './plan.js';
 import { defaultPki, runModes } from './values.js';
 
 // Prints a plan as YAML, with short entries in one line and possible values as comments.

@@ -1,11 +1,5 @@
 // Starts and stops background processes on this machine.
 
-import { join } from 'node:path';
-import type { Variables } from '#templates';
-import { engineFor } from '../engine/engines.js';
-import type { Member, Plan } from '../plan/plan.js';
-import { memberDataFolder, memberFolder } from '../workspace/layout.js';
-import { memberSettings } from './member-settings.js';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { WizardError } from '../errors/errors.js';

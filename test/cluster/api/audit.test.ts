@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { Agent, request as httpsRequest } from 'node:https';
 import test from 'ava';
 import type { AuditLevel, AuditRecord, AuditSink } from '../../../cluster/api/audit.js';
-import { testAuthority } from '../../certificates.js';
+import { testAuthority } from '../../support/certificates.js';
 import { post, startFront, type TestFront } from './http/front.js';
 
 class Kept implements AuditSink {

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { Etcd3, type IOptions } from 'etcd3';
-import { testAuthority } from '../../certificates.js';
+import { testAuthority } from '../../support/certificates.js';
 import { startMember } from './member.js';
 
 // The npm client `etcd3` has its own protobuf descriptions, its own codec and its own idea of what a server does.

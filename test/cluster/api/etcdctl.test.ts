@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { type TestAuthority, temporaryFolder, testAuthority } from '../../certificates.js';
-import { judge } from '../../judges.js';
+import { type TestAuthority, temporaryFolder, testAuthority } from '../../support/certificates.js';
+import { judge } from '../../support/required-tools.js';
 import { startMember } from './member.js';
 
 const etcdctl = judge('etcdctl');

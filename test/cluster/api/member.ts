@@ -28,7 +28,7 @@ import { clusterId, type Index, index, type MemberId, memberId, noMember, term }
 import { entryKindOf } from '../../../cluster/operations/action.js';
 import { Kv } from '../../../cluster/store/index.js';
 import { WatchHub } from '../../../cluster/watch/index.js';
-import type { TestAuthority } from '../../certificates.js';
+import type { TestAuthority } from '../../support/certificates.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
 const requestBytesMax = 1.5 * 1024 * 1024;

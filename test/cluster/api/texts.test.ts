@@ -1,7 +1,7 @@
 import type { ExecutionContext } from 'ava';
 import type { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 import { startMember } from './member.js';
 import { answered, authSituations, callsTo, keySituations, type Situation } from './situations.js';
 

@@ -4,8 +4,8 @@ import { ClusterError } from '../../../cluster/errors.js';
 import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
 import { deleteRangeToProto, putToProto, txnToProto } from '../../../cluster/wire/requests.js';
 import { kvMethods } from '../../../cluster/wire/services.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 import { carryOut, password } from '../auth/real-etcd.js';
 import { annsGrants, grants } from './grants.js';
 

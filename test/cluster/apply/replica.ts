@@ -16,7 +16,7 @@ import { entryKindOf } from '../../../cluster/operations/action.js';
 import type { Entry, EntryKind } from '../../../cluster/raft/types.js';
 import { Kv, type KvOptions } from '../../../cluster/store/keys/kv.js';
 import { Backend } from '../../../cluster/store/tables/backend.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 
 const self = memberId(7n);
 export const initial = initialMembers([{ name: 'm1', peerUrls: ['http://127.0.0.1:2380'] }], 'test');

@@ -1,8 +1,8 @@
 import type { ExecutionContext } from 'ava';
 import { connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 import { carryOut } from './real-etcd.js';
 import { type Situation, situations } from './situations.js';
 

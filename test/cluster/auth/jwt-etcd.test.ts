@@ -5,9 +5,9 @@ import { JwtTokens } from '../../../cluster/auth/jwt.js';
 import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { authRevision } from '../../../cluster/numbers.js';
 import { authMethods, kvMethods } from '../../../cluster/wire/services.js';
-import { temporaryFolder } from '../../certificates.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 
 judge('etcd').test('a real etcd accepts our signed tokens, and we accept its tokens', async (t) => {
   const folder = await temporaryFolder(t);

@@ -9,7 +9,7 @@ import { type JwtOptions, type SignMethod, signMethods } from '../../../cluster/
 import { PasswordHasher } from '../../../cluster/auth/passwords.js';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { authRevision, index } from '../../../cluster/numbers.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 import { memoryTables } from './memory-tables.js';
 import { addUser, changePassword, withRoot } from './operations.js';
 

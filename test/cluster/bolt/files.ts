@@ -2,7 +2,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { BoltReader, BoltWriter, type Row } from '../../../cluster/bolt/index.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 
 /** Rows by bucket. */
 export type Content = Readonly<Record<string, readonly Row[]>>;

@@ -5,8 +5,8 @@ import test, { type ExecutionContext } from 'ava';
 import { type ConnectOptions, connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { kvMethods } from '../../../cluster/wire/services.js';
-import { testAuthority } from '../../certificates.js';
-import { freePort } from '../../ports.js';
+import { testAuthority } from '../../support/certificates.js';
+import { freePort } from '../../support/ports.js';
 
 type Answer = 'serve' | 'hang' | { code: number; details: string };
 

@@ -3,9 +3,9 @@ import { connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { revision } from '../../../cluster/numbers.js';
 import { keysWithPrefix, putOperation, rangeOperation } from '../../../cluster/operations/kv.js';
-import { type TestAuthority, testAuthority } from '../../certificates.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { type TestAuthority, testAuthority } from '../../support/certificates.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 
 const etcd = judge('etcd');
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();

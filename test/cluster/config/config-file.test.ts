@@ -8,7 +8,7 @@ import {
   readMemberConfig,
 } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 
 async function read(t: ExecutionContext, yaml: string | Buffer, args: readonly string[] = [], environment = {}) {
   const path = join(await temporaryFolder(t), 'etcd.conf.yml');

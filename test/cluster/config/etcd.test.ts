@@ -5,8 +5,8 @@ import { isFlagName } from '../../../cluster/config/flags/flags.js';
 import { findReplacementFlag } from '../../../cluster/config/flags/renamed.js';
 import { type FlagFinding, readMemberConfig } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { temporaryFolder } from '../../certificates.js';
-import { judge } from '../../judges.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { judge } from '../../support/required-tools.js';
 
 const run = promisify(execFile);
 const etcd = judge('etcd');

@@ -6,13 +6,13 @@ import { silentLogger } from '../../../cluster/logger.js';
 import { dataDir } from '../../../cluster/member/data/folder.js';
 import { Replica } from '../../../cluster/member/replica.js';
 import { initialClusterId, initialMembers } from '../../../cluster/members/members.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { SimulatedNetwork } from '../../simulation/network.js';
 import { Schedule } from '../../simulation/schedule.js';
 import { SlowDisk } from '../../simulation/slow-disk.js';
-import { seededRandom } from '../raft/seeded-random.js';
+import { seededRandom } from '../../support/seeded-random.js';
 
 export interface TimedReplica {
   readonly replica: Replica;

@@ -18,12 +18,12 @@ import type { PeerNetwork } from '../../../cluster/peers/network.js';
 import { PendingProposals } from '../../../cluster/proposals.js';
 import { Raft } from '../../../cluster/raft/raft.js';
 import type { Message } from '../../../cluster/raft/types.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { Schedule } from '../../simulation/schedule.js';
 import { SlowDisk } from '../../simulation/slow-disk.js';
-import { seededRandom } from '../raft/seeded-random.js';
+import { seededRandom } from '../../support/seeded-random.js';
 
 export const self = memberId(1n);
 export const peer = memberId(2n);

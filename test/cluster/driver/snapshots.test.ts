@@ -11,7 +11,7 @@ import { type DataDir, dataDir } from '../../../cluster/member/data/folder.js';
 import { MemberState } from '../../../cluster/member/state.js';
 import { index, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
 import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { commandEntry, initial } from '../apply/replica.js';
 import { get, put } from '../store/operations.js';

@@ -10,8 +10,8 @@ import { parseAddress } from '../../../cluster/address.js';
 import { Listener } from '../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { judge } from '../../judges.js';
-import { frame, preface, rawConnection } from '../../raw-http2.js';
+import { judge } from '../../support/required-tools.js';
+import { frame, preface, rawConnection } from '../../support/raw-http2.js';
 import { startFront } from '../api/http/front.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 

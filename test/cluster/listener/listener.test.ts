@@ -21,8 +21,8 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { Listener, type ListenerLimits } from '../../../cluster/listener/listener.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually, recordingLogger } from '../../eventually.js';
-import { judge } from '../../judges.js';
+import { eventually, recordingLogger } from '../../support/eventually.js';
+import { judge } from '../../support/required-tools.js';
 import { contentsOf, folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
 async function listenOn(

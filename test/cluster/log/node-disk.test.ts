@@ -10,7 +10,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { Log } from '../../../cluster/log/log.js';
 import { nodeDisk } from '../../../cluster/log/node-disk.js';
 import { index as toIndex } from '../../../cluster/numbers.js';
-import { withMounts } from '../../mounts.js';
+import { withMounts } from '../../support/mounts.js';
 import { contents, entriesFrom, entryAt, identity, markAt, smallSegments, stateAt } from './fixtures.js';
 
 async function newFolder(t: ExecutionContext): Promise<string> {

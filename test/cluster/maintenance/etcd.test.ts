@@ -4,8 +4,8 @@ import type { EtcdClient } from '../../../cluster/client/client.js';
 import { type Revision, revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { leaseMethods } from '../../../cluster/wire/services.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { calls, history, saved } from './history.js';
 

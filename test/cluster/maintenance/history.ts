@@ -8,7 +8,7 @@ import { revision } from '../../../cluster/numbers.js';
 import { everything, keysWithPrefix } from '../../../cluster/operations/kv.js';
 import type { Method } from '../../../cluster/wire/method.js';
 import { authMethods, kvMethods, leaseMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 import { del, put } from '../store/operations.js';
 
 export type Step = (client: EtcdClient) => Promise<unknown>;

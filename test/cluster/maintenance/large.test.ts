@@ -6,7 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Maintenance } from '../../../cluster/maintenance/index.js';
 import { index, revision, term } from '../../../cluster/numbers.js';
 import { Kv } from '../../../cluster/store/index.js';
-import { onLinux } from '../../judges.js';
+import { onLinux } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { freshFolder, openBackend } from '../store/folder.js';
 import { put } from '../store/operations.js';

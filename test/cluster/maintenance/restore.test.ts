@@ -13,10 +13,10 @@ import { restoreSnapshot, type SnapshotRestoreOptions } from '../../../cluster/m
 import { revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { snapshotStatus } from '../../../cluster/snapshots.js';
-import { temporaryFolder } from '../../certificates.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
-import { freePort } from '../../ports.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
+import { freePort } from '../../support/ports.js';
 import { startMember } from '../api/member.js';
 import { access, answersOf, history, saved, signedIn } from './history.js';
 

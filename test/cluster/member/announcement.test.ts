@@ -4,8 +4,8 @@ import test from 'ava';
 import { readMemberConfig } from '../../../cluster/config/index.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { Member } from '../../../cluster/member/member.js';
-import { temporaryFolder } from '../../certificates.js';
-import { freePort } from '../../ports.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { freePort } from '../../support/ports.js';
 
 test('clients are served once the log line is written that scripts wait for', async (t) => {
   const [port, peerPort] = [await freePort(), await freePort()];

@@ -6,7 +6,7 @@ import { MemberState } from '../../../cluster/member/state.js';
 import { Metrics } from '../../../cluster/metrics.js';
 import { leaseId, revision } from '../../../cluster/numbers.js';
 import type { Action } from '../../../cluster/operations/action.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 import { put } from '../apply/kv-words.js';
 import { commandEntry, entry } from '../apply/replica.js';
 

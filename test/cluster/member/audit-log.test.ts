@@ -8,9 +8,9 @@ import type { AuditRecord } from '../../../cluster/api/audit.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { type LogFields, silentLogger } from '../../../cluster/logger.js';
 import { AuditLog } from '../../../cluster/member/logs/audit-log.js';
-import { temporaryFolder } from '../../certificates.js';
-import { until } from '../../interop/until.js';
-import { onLinux } from '../../judges.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { until } from '../../support/until.js';
+import { onLinux } from '../../support/required-tools.js';
 
 const rotation = { bytesMax: 0, filesMax: 0, daysMax: 0, localTime: false, compress: false };
 const record: AuditRecord = {

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { systemClock } from '../../../cluster/clock.js';
 import { Compactor } from '../../../cluster/member/compactor.js';
-import { until } from '../../interop/until.js';
+import { until } from '../../support/until.js';
 
 const { signal } = new AbortController();
 

@@ -5,7 +5,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { nodeDisk } from '../../../cluster/log/node-disk.js';
 import { DataIdStore } from '../../../cluster/member/data/ids.js';
 import { withReplaceHint } from '../../../cluster/member/replace-hint.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 
 const config = { name: 'm2', initialCluster: ['m1', 'm2', 'm3'].map((name) => ({ name, urls: [] })) };
 

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../certificates.js';
-import { until } from '../../interop/until.js';
-import { judge } from '../../judges.js';
-import { freePort } from '../../ports.js';
-import { main, quorate } from '../../wizard/cli/commands/quorate.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { until } from '../../support/until.js';
+import { judge } from '../../support/required-tools.js';
+import { freePort } from '../../support/ports.js';
+import { main, quorate } from '../../support/quorate.js';
 
 const run = promisify(execFile);
 

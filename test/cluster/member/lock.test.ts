@@ -2,8 +2,8 @@ import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
 import { FolderLock } from '../../../cluster/member/data/lock.js';
-import { temporaryFolder } from '../../certificates.js';
-import { onLinux } from '../../judges.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { onLinux } from '../../support/required-tools.js';
 
 onLinux.test('a folder is locked until the lock is released', async (t) => {
   const folder = await temporaryFolder(t);

@@ -5,7 +5,7 @@ import { dataDir } from '../../../cluster/member/data/folder.js';
 import { openLog } from '../../../cluster/member/log-opening.js';
 import { withReplaceHint } from '../../../cluster/member/replace-hint.js';
 import { clusterId, memberId } from '../../../cluster/numbers.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 
 test('a member whose log is gone names the command that replaces it, or a snapshot if it is alone', async (t) => {
   const dir = dataDir(await temporaryFolder(t));

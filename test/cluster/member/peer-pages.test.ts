@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { type PeerHttpState, peerHandler } from '../../../cluster/member/peer-pages.js';
 import { clusterId, memberId } from '../../../cluster/numbers.js';
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 import { post } from '../api/http/front.js';
 
 const started: PeerHttpState = {

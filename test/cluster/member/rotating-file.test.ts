@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
 import { type FileRotationOptions, RotatingFile } from '../../../cluster/member/logs/rotating-file.js';
-import { temporaryFolder } from '../../certificates.js';
+import { temporaryFolder } from '../../support/certificates.js';
 
 const rotation: FileRotationOptions = { bytesMax: 20, filesMax: 2, daysMax: 0, localTime: false, compress: false };
 const line = (text: string): Buffer => Buffer.from(`${text}\n`);

@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.js';
 import { contexts, heartbeat, introduce, openMember } from './peers.js';
 

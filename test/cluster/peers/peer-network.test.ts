@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import type { Message } from '../../../cluster/raft/types.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 import { certified, contexts, heartbeat, introduce, type Member, openMember } from './peers.js';
 

@@ -2,7 +2,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { defaultLimits } from '../../../cluster/peers/limits.js';
 import { type ConnectionSide, PeerStream } from '../../../cluster/peers/peer-stream.js';
-import { freePort } from '../../ports.js';
+import { freePort } from '../../support/ports.js';
 
 const limits = { ...defaultLimits, pingMs: 100, pingsMissedMax: 5 };
 /** How long somebody may be silent under them, generously. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { mayBeMemberCertificate } from '../../../cluster/tls/certificate-id.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 import { Revocations } from '../tls/revocations.js';
 import { contexts, heartbeat, introduce, type Member, openMember } from './peers.js';

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { certified, introduce, type Member, openMember } from './peers.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

@@ -13,7 +13,7 @@ import { decodeRpcResponse } from '../../../cluster/peers/rpc.js';
 import { snapshotPath } from '../../../cluster/peers/snapshots.js';
 import type { SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { quorate } from '../../../cluster/wire/generated/messages.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { Schedule } from '../../simulation/schedule.js';
 import { folderOf } from '../tls/certificates.js';

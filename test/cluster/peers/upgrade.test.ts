@@ -6,8 +6,8 @@ import { encodeBatch } from '../../../cluster/peers/codec.js';
 import { helloHeaders } from '../../../cluster/peers/handshake.js';
 import { messagesPath } from '../../../cluster/peers/peer-link.js';
 import { snapshotPath } from '../../../cluster/peers/snapshots.js';
-import { eventually } from '../../eventually.js';
-import { freePort } from '../../ports.js';
+import { eventually } from '../../support/eventually.js';
+import { freePort } from '../../support/ports.js';
 import { heartbeat, type Member, openMember } from './peers.js';
 
 // A stream as somebody else might begin it, with node:http, byte by byte.

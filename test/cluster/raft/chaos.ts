@@ -1,6 +1,6 @@
 import { index, memberId } from '../../../cluster/numbers.js';
 import { RaftChecker } from './raft-checker.js';
-import { seededRandom } from './seeded-random.js';
+import { seededRandom } from '../../support/seeded-random.js';
 import { type Packet, SimulatedCluster } from './simulated-cluster.js';
 import type { SimulatedMember } from './simulated-member.js';
 

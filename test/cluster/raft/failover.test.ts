@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { memberId } from '../../../cluster/numbers.js';
-import { seededRandom } from './seeded-random.js';
+import { seededRandom } from '../../support/seeded-random.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 
 const first = memberId(1n);

@@ -8,7 +8,7 @@ import type { ClusterError } from '../../../cluster/errors.js';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
 import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-file.js';
-import { withMounts } from '../../mounts.js';
+import { withMounts } from '../../support/mounts.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';

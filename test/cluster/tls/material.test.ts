@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileS
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { eventually, recordingLogger } from '../../eventually.js';
+import { eventually, recordingLogger } from '../../support/eventually.js';
 import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
 
 const pollMs = 20;

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { readTlsPair } from '../../../cluster/tls/pair.js';
 import { defaultTlsProtocol } from '../../../cluster/tls/protocol.js';
-import { CompanyPki } from '../../company-pki.js';
+import { CompanyPki } from '../../support/company-pki.js';
 import { folderOf, issue } from './certificates.js';
 import { Revocations } from './revocations.js';
 

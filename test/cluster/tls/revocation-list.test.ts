@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { toCertificateId } from '../../../cluster/tls/certificate-id.js';
 import { CrlSet, readCrls } from '../../../cluster/tls/revocation-list.js';
-import { judge } from '../../judges.js';
+import { judge } from '../../support/required-tools.js';
 import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
 import { type ListOptions, Revocations } from './revocations.js';
 

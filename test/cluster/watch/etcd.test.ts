@@ -1,5 +1,5 @@
-import { startEtcd } from '../../etcd.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { play } from './script.js';
 

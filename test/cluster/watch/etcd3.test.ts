@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { startMember } from '../api/member.js';
 
 /** A way to the endpoint that can be cut while both ends stay up. */

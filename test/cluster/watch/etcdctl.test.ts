@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import type { ExecutionContext } from 'ava';
 import { connect } from '../../../cluster/client/client.js';
 import { revision } from '../../../cluster/numbers.js';
-import { startEtcd } from '../../etcd.js';
-import { eventually } from '../../eventually.js';
-import { judge } from '../../judges.js';
+import { startEtcd } from '../../support/etcd.js';
+import { eventually } from '../../support/eventually.js';
+import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 
 /** `etcdctl watch …` until it has printed the last line that is expected; gives all that it printed. */

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { IntervalIndex, unboundedEnd } from '../../../cluster/watch/interval-index.js';
-import { seededRandom } from '../raft/seeded-random.js';
+import { seededRandom } from '../../support/seeded-random.js';
 
 interface Interval {
   readonly from: string;

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { seededRandom } from '../raft/seeded-random.js';
+import { seededRandom } from '../../support/seeded-random.js';
 import { WatchModel } from './model.js';
 
 const runs = 30;

@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { int64ToNumber } from '../../../cluster/wire/fields.js';
 import type { etcdserverpb, mvccpb } from '../../../cluster/wire/generated/messages.js';
 import { watchMethods } from '../../../cluster/wire/services.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 
 type Request = etcdserverpb.WatchRequest.$Properties;
 type WatchMessage = etcdserverpb.WatchResponse;

@@ -2,7 +2,7 @@ import test from 'ava';
 import { noMember, revision } from '../../../cluster/numbers.js';
 import { deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
 import type { WatchHub } from '../../../cluster/watch/index.js';
-import { eventually } from '../../eventually.js';
+import { eventually } from '../../support/eventually.js';
 import { startMember, type TestMember } from '../api/member.js';
 import { range, talkTo } from './talk.js';
 

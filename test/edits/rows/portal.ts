@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { X509Certificate } from 'node:crypto';
-import { main } from '../../wizard/cli/commands/quorate.js';
+import { main } from '../../support/quorate.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
 import { daysLeft, listeners, responds } from '../observe.js';

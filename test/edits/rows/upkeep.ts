@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
-import { runHere } from '../../wizard/cli/commands/quorate.js';
+import { runHere } from '../../support/quorate.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
 import { responds } from '../observe.js';

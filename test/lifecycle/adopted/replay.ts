@@ -1,4 +1,4 @@
-import { judge } from '../../judges.js';
+import { judge } from '../../support/required-tools.js';
 import { expectToPass } from '../trials.js';
 import type { WrittenSequence } from '../written.js';
 import { adoptedClusters } from './run.js';

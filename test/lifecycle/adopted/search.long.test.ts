@@ -1,4 +1,4 @@
-import { judge } from '../../judges.js';
+import { judge } from '../../support/required-tools.js';
 import { search } from '../trials.js';
 import { adoptedClusters } from './run.js';
 

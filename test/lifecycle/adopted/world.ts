@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { main, runHere } from '../../wizard/cli/commands/quorate.js';
+import { main, runHere } from '../../support/quorate.js';
 import type { Credentials } from '../etcdctl.js';
 import { Operator } from '../operator.js';
 import { copyFolder } from '../processes.js';

@@ -1,4 +1,4 @@
-import { CompanyPki } from '../../company-pki.js';
+import { CompanyPki } from '../../support/company-pki.js';
 import { serialsToRevoke } from '../instructions.js';
 import { hasCommands, usersWhere, withUser } from '../model.js';
 import { Violation } from '../violation.js';

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { frame, preface } from '../../raw-http2.js';
+import { frame, preface } from '../../support/raw-http2.js';
 import type { Outcome } from '../client.js';
 import { type LimitCase, timeoutFactors } from '../limit-case.js';
 import { atOnce, inBatches, kibibyte, sendAndWait, spread, watchThroughGateway } from '../loads.js';

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/services.js';
-import { callFrames, frame, opening } from '../../raw-http2.js';
+import { callFrames, frame, opening } from '../../support/raw-http2.js';
 import { type Client, encode, type Outcome, outcomeOf } from '../client.js';
 import type { LimitCase } from '../limit-case.js';
 import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, times } from '../loads.js';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../judges.js';
-import { appliedCluster, eventually, rootClient } from '../run/cluster.js';
+import { judge } from '../../support/required-tools.js';
+import { appliedCluster, eventually, rootClient } from '../../support/local-cluster.js';
 
 const many = 120;
 const steps = 4 * many;

@@ -1,9 +1,9 @@
-import { CompanyPki } from '../../company-pki.js';
-import { judge } from '../../judges.js';
-import { appliedCluster } from '../run/cluster.js';
+import { CompanyPki } from '../../support/company-pki.js';
+import { judge } from '../../support/required-tools.js';
+import { appliedCluster } from '../../support/local-cluster.js';
 import { rotateBetweenChains } from './company-chain.js';
 import { followCompanyGuide } from './company-guide.js';
-import { canWrite, copyKit, exits } from './kit-copies.js';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 
 const { serial } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 

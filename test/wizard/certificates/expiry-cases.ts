@@ -15,8 +15,8 @@ import { parseIssueArguments } from '../../../wizard/certificates/single-request
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { noPassphrases, withDirAuthority } from '../../../wizard/workspace/authority.js';
-import { temporaryFolder } from '../apply/folder.js';
-import { type Ended, runHere } from '../cli/commands/quorate.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { type Ended, runHere } from '../../support/quorate.js';
 
 export interface Site {
   readonly dir: string;

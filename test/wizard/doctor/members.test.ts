@@ -8,7 +8,7 @@ import {
   statusFindings,
 } from '../../../wizard/doctor/members.js';
 import { diskFindings, parseMetrics, percentile99, quotaFindings } from '../../../wizard/doctor/metrics.js';
-import { samplePlan } from '../plans.js';
+import { samplePlan } from '../../support/plans.js';
 
 // What can't be planted in a real cluster in a moment: judged from what members would say.
 

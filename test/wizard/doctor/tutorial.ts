@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../certificates.js';
-import { freePorts } from '../../ports.js';
-import { shell } from '../../shell.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { freePorts } from '../../support/ports.js';
+import { shell } from '../../support/shell.js';
 
 /** Shell functions: `ca NAME`, and `leaf NAME CA [COMMON-NAME [EXTENSIONS [DAYS]]]`. */
 const functions = `set -e; umask 077

@@ -7,8 +7,8 @@ import { buildAccessMatrix } from '../../../wizard/access/matrix.js';
 import { fromPlanPermission } from '../../../wizard/client/permissions.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
-import { judge } from '../../judges.js';
-import { temporaryFolder } from '../apply/folder.js';
+import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const now = new Date('2030-06-15T12:00:00Z');
 const dayMs = 86_400_000;

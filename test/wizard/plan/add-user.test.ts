@@ -5,7 +5,7 @@ import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { User } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';
 import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
-import { samplePlan } from '../plans.js';
+import { samplePlan } from '../../support/plans.js';
 
 const head = `version: 1 # the first
 cluster: { name: demo }   # as it was written

@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { toCsv } from '../../../wizard/access/history/csv.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { readInvitees } from '../../../wizard/portal/invitees-csv.js';
-import { temporaryFolder } from '../apply/folder.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 function read(t: ExecutionContext, content: string | Buffer, warnings: string[] = []) {
   const path = join(temporaryFolder(t), 'people.csv');

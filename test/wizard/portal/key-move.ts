@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { exits } from '../certificates/kit-copies.js';
-import type { TestCluster } from '../run/cluster.js';
+import { exits } from '../../support/kit-copies.js';
+import type { TestCluster } from '../../support/local-cluster.js';
 import type { Kit } from './kits.js';
 
 /** Gives a kit the script of release 0.4.0, which can't replace a key. */

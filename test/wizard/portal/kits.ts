@@ -3,9 +3,9 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Download } from 'playwright-core';
-import { inKit, type ShellResult, shell } from '../../shell.js';
-import { runHere } from '../cli/commands/quorate.js';
-import type { TestCluster } from '../run/cluster.js';
+import { inKit, type ShellResult, shell } from '../../support/shell.js';
+import { runHere } from '../../support/quorate.js';
+import type { TestCluster } from '../../support/local-cluster.js';
 import type { TestPortal as AnyPortal } from './portal.js';
 
 type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;

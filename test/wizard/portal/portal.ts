@@ -7,9 +7,9 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { PortalRecords } from '../../../wizard/access/records/invitations.js';
 import { deriveRecordKey, EncryptedStore } from '../../../wizard/access/records/sealed.js';
-import { freePort } from '../../ports.js';
-import { main } from '../cli/commands/quorate.js';
-import { appliedCluster, type ClusterOptions, plannedCluster, rootClient, type TestCluster } from '../run/cluster.js';
+import { freePort } from '../../support/ports.js';
+import { main } from '../../support/quorate.js';
+import { appliedCluster, type ClusterOptions, plannedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 
 /** What `quorate invite --json` prints. */
 export interface Invitation {

@@ -3,8 +3,8 @@
 
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judge } from '../../judges.js';
-import { shell } from '../../shell.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { joined } from './kits.js';
 

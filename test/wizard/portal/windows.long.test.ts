@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findInPath } from '../../../wizard/util/find-in-path.js';
-import { judge } from '../../judges.js';
-import { shell } from '../../shell.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { fileOf, jsonOf, writes } from './kits.js';
 

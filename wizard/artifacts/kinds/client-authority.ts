@@ -3,7 +3,6 @@ import { haveSameKey, type Ledger, readCertificate, renewRevocationList } from '
 import { withDirAuthority, withDirLedgers } from '../../workspace/authority.js';
 import { listCaFolders } from '../../workspace/rotation-stage.js';
 import type { ArtifactRunContext } from '../run-context.js';
-import { join } from 'node:path';
 import {
   type Authority,
   type ExistingKeyPair,
@@ -25,7 +24,6 @@ import type { PlannedValidity } from '../../plan/validity.js';
 import { outgoingCaFolders } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, createChange } from '../artifact.js';
 import { changesKeyType, needsNewKey, openIssuer } from '../issuer.js';
-import type { ArtifactRunContext } from '../run-context.js';
 import { compareValidity, type KeyPairArtifact, keyPairKindBase } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */

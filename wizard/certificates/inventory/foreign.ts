@@ -1,7 +1,7 @@
 // Certificates on hosts that Quorate did not set up: members that another tool runs, and Kubernetes API servers.
 
 import { kubeadmProfiles } from '../kubeadm-profiles.js';
-import { type LeafProfile, parseCertificate } from '#pki';
+import { parseCertificate } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';

@@ -7,7 +7,6 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, standalonePlan } from '../../plan/plan.js';
-import { currentSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { readDirKeyType } from '../../workspace/key-type.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
 import { printPlanFinding } from '../report.js';

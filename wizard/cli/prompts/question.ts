@@ -1,12 +1,6 @@
-import { existsSync } from 'node:fs';
 import type { Finding } from '../../errors/finding.js';
-import { parsePlanText } from '../../plan/parse.js';
-import type { Plan } from '../../plan/plan.js';
-import { printPlan } from '../../plan/print.js';
 import { escapeInvisible, quoteValue } from '../../util/format.js';
-import { catchAsFinding, expandHome } from '../../interview/questions/answers.js';
 import type { WizardError } from '../../errors/errors.js';
-import type { Finding } from '../../errors/finding.js';
 
 // Questions are plain data that ask.ts displays, so tests and answers files need no terminal.
 

@@ -1,13 +1,7 @@
 import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import { formatPermissions } from '../../access/format-keys.js';
-import type { Finding } from '../../errors/finding.js';
-import { withRole, withUser } from '../../plan/edit-text.js';
 import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
-import { rolePresets } from '../../plan/presets.js';
-import { expiryRule, parseDuration } from '../../plan/until.js';
-import { rootExistsFinding } from '../../interview/questions/answers.js';
-import { type Answers, type ChoiceQuestion, type Question, textAnswer } from './question.js';
-import { checkPathExists, type MenuTask, pathAnswer, validatePlanEdit } from '../../interview/questions/task.js';
+import { type ChoiceQuestion } from './question.js';
 import { createChoiceQuestion, createTextQuestion } from './question.js';
 
 

@@ -1,13 +1,11 @@
 import { grantsOf, roleQuestion, prefixQuestion } from '../../cli/prompts/role-questions.js';
-import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
-import { formatPermissions } from '../../access/format-keys.js';
 import type { Finding } from '../../errors/finding.js';
 import { withRole, withUser } from '../../plan/edit-text.js';
 import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { expiryRule, parseDuration } from '../../plan/until.js';
 import { rootExistsFinding } from './answers.js';
-import { type Answers, type ChoiceQuestion, type Question, textAnswer } from '../../cli/prompts/question.js';
+import { type Answers, type Question, textAnswer } from '../../cli/prompts/question.js';
 import { checkPathExists, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
 import { createChoiceQuestion, createTextQuestion } from '../../cli/prompts/question.js';
 

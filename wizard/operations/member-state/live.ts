@@ -7,7 +7,6 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { unanswered } from '../../rollout/observe.js';
-import { currentSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
 import { findMemberInfo } from '../../client/membership.js';

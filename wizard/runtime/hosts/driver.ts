@@ -17,7 +17,6 @@ import type {
 } from '../driver.js';
 import { hostRemedy, mentionsOtherCluster } from '../log-patterns.js';
 import { asHostError, unusableHostsError } from '../ssh/connect.js';
-import { currentSshPool } from '../ssh/ssh-pool.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
 import { type HostProbe, parseHostFacts } from './facts.js';

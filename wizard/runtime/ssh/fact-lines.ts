@@ -1,7 +1,3 @@
-import type { ReleaseName } from '../../packaging/release.js';
-import { type ChangeScope, changeScopes, type HostObstacle, hostObstacleKinds } from '../driver.js';
-import { imageVersion } from '../host-layout.js';
-import { type Installation, parseInstallation } from '../hosts/installation.js';
 
 
 /** Reads lines `KEY VALUE`. */

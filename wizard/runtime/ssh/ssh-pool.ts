@@ -6,7 +6,6 @@ import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { withTransport } from '../../client/transport.js';
 import { PortForwards } from '../kubectl/port-forwards.js';
 import { type ConnectionOptions, HostConnection } from './connection.js';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { eventually } from '../../../eventually.js';
+import { eventually } from '../../../support/eventually.js';
 import { get, put } from '../../store/operations.js';
 import { startFront } from '../http/front.js';
 import { ask, statusText } from '../raw-calls.js';

@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { RangeBudget } from '../../../../cluster/api/flow/range-budget.js';
-import { eventually, recordingLogger } from '../../../eventually.js';
+import { eventually, recordingLogger } from '../../../support/eventually.js';
 import { heldAnswers, readerOf } from './readers.js';
 
 const limits = { connectionBytes: 10, allBytes: 100 };

@@ -4,9 +4,9 @@ import { connect as connectSocket, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { kvMethods } from '../../../../cluster/wire/services.js';
-import { type TlsFiles, testAuthority } from '../../../certificates.js';
-import { eventually } from '../../../eventually.js';
-import { callFrames, opening, rawConnection } from '../../../raw-http2.js';
+import { type TlsFiles, testAuthority } from '../../../support/certificates.js';
+import { eventually } from '../../../support/eventually.js';
+import { callFrames, opening, rawConnection } from '../../../support/raw-http2.js';
 import { startFront, type TestFront } from '../http/front.js';
 import { ask, framed, openSession, statusText } from '../raw-calls.js';
 

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { kvMethods } from '../../../../cluster/wire/services.js';
-import { eventually } from '../../../eventually.js';
+import { eventually } from '../../../support/eventually.js';
 import { put } from '../../store/operations.js';
 import { startFront } from '../http/front.js';
 import { ask, framed, type RawCall, statusText } from '../raw-calls.js';

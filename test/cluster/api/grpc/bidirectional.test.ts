@@ -17,7 +17,7 @@ import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
 import { Metrics } from '../../../../cluster/metrics.js';
 import type { RequestOf, ResponseOf } from '../../../../cluster/wire/method.js';
 import { watchMethods } from '../../../../cluster/wire/services.js';
-import { eventually, recordingLogger } from '../../../eventually.js';
+import { eventually, recordingLogger } from '../../../support/eventually.js';
 import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
 

@@ -4,7 +4,7 @@ import test from 'ava';
 import { canRaiseResetLimit } from '../../../../cluster/api/limits.js';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { leaseMethods } from '../../../../cluster/wire/services.js';
-import { eventually, recordingLogger } from '../../../eventually.js';
+import { eventually, recordingLogger } from '../../../support/eventually.js';
 import { connectTo, putCall } from '../flow/calls.js';
 import { startFront } from '../http/front.js';
 import { ask, framed, statusText } from '../raw-calls.js';

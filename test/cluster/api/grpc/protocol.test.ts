@@ -4,7 +4,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import test from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { healthMethods, kvMethods } from '../../../../cluster/wire/services.js';
-import { eventually } from '../../../eventually.js';
+import { eventually } from '../../../support/eventually.js';
 import { startMember } from '../member.js';
 import { ask, framed, openSession, type RawCall, statusText } from '../raw-calls.js';
 

@@ -10,7 +10,7 @@ import { noMember, revision } from '../../../../cluster/numbers.js';
 import { putOperation, rangeOperation } from '../../../../cluster/operations/kv.js';
 import type { Method } from '../../../../cluster/wire/method.js';
 import { healthMethods, kvMethods } from '../../../../cluster/wire/services.js';
-import { type TestAuthority, testAuthority } from '../../../certificates.js';
+import { type TestAuthority, testAuthority } from '../../../support/certificates.js';
 import { startMember, type TestMember } from '../member.js';
 
 // conformance: Health.Check{*} Health.List Health.Watch{*} Cluster.MemberList Maintenance.Status

@@ -3,9 +3,9 @@ import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { TerminationDetector } from '../../../../cluster/api/grpc/termination.js';
-import { testAuthority } from '../../../certificates.js';
-import { eventually } from '../../../eventually.js';
-import { callFrames, frame, opening, rawConnection } from '../../../raw-http2.js';
+import { testAuthority } from '../../../support/certificates.js';
+import { eventually } from '../../../support/eventually.js';
+import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.js';
 
 const settingsAck = frame('settings', 1, 0, Buffer.of());
 

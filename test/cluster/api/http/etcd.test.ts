@@ -1,5 +1,5 @@
-import { startEtcd } from '../../../etcd.js';
-import { judge } from '../../../judges.js';
+import { startEtcd } from '../../../support/etcd.js';
+import { judge } from '../../../support/required-tools.js';
 import { post, startFront } from './front.js';
 
 // The same requests to ours and to a real etcd's gateway, in order: later ones build on what earlier ones left behind.

@@ -9,7 +9,7 @@ import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/htt
 import { Listener } from '../../../../cluster/listener/listener.js';
 import { type Logger, silentLogger } from '../../../../cluster/logger.js';
 import { TlsMaterial } from '../../../../cluster/tls/material.js';
-import { type TestAuthority, temporaryFolder } from '../../../certificates.js';
+import { type TestAuthority, temporaryFolder } from '../../../support/certificates.js';
 import { startMember, type TestMember } from '../member.js';
 
 export interface TestFront extends TestMember {

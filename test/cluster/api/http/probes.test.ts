@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
 import { noMember } from '../../../../cluster/numbers.js';
 import type { AlarmKind } from '../../../../cluster/operations/action.js';
-import { startEtcd } from '../../../etcd.js';
-import { judge } from '../../../judges.js';
+import { startEtcd } from '../../../support/etcd.js';
+import { judge } from '../../../support/required-tools.js';
 import { startFront } from './front.js';
 
 const ask = async (url: string, method = 'GET'): Promise<readonly [status: number, body: string]> => {

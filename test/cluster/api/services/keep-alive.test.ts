@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { kvMethods } from '../../../../cluster/wire/services.js';
-import { opening, rawConnection } from '../../../raw-http2.js';
+import { opening, rawConnection } from '../../../support/raw-http2.js';
 import { startFront } from '../http/front.js';
 import { ask, openSession, statusText } from '../raw-calls.js';
 

@@ -3,8 +3,8 @@ import Long from 'long';
 import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { v3electionpb } from '../../../../cluster/wire/generated/messages.js';
 import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.js';
-import { startEtcd } from '../../../etcd.js';
-import { judge } from '../../../judges.js';
+import { startEtcd } from '../../../support/etcd.js';
+import { judge } from '../../../support/required-tools.js';
 import { ended, GrpcJs, verdict } from '../grpc-js.js';
 import { startMember } from '../member.js';
 

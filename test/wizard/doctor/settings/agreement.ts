@@ -7,7 +7,7 @@ import type { ExecutionContext } from 'ava';
 import pLimit from 'p-limit';
 import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.js';
 import { installedEtcdVersion } from '../../../../wizard/engine/etcd.js';
-import { judge } from '../../../judges.js';
+import { judge } from '../../../support/required-tools.js';
 import { authority, workshop } from '../../../pki/workshop.js';
 import { writeFiles } from './examine.js';
 import { generate } from './generate.js';

@@ -6,7 +6,7 @@ import {
   type ExamineFilesOptions,
   examineConfigFiles,
 } from '../../../../wizard/doctor/settings/findings.js';
-import { temporaryFolder } from '../../apply/folder.js';
+import { temporaryFolder } from '../../../support/folders.js';
 
 export type Files = Readonly<Record<string, string>>;
 

@@ -1,5 +1,5 @@
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { judge } from '../../../judges.js';
+import { judge } from '../../../support/required-tools.js';
 import type { Variation } from './tutorials.js';
 import { compareWithPrograms } from './tutorials.js';
 

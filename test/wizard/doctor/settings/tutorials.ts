@@ -6,10 +6,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { temporaryFolder } from '../../../certificates.js';
-import { freePorts } from '../../../ports.js';
-import { shell } from '../../../shell.js';
-import { runHere } from '../../cli/commands/quorate.js';
+import { temporaryFolder } from '../../../support/certificates.js';
+import { freePorts } from '../../../support/ports.js';
+import { shell } from '../../../support/shell.js';
+import { runHere } from '../../../support/quorate.js';
 
 const newKey = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
 const cfsslRequest = (name: string): string => `echo '{"CN":"${name}","key":{"algo":"ecdsa","size":256}}'`;

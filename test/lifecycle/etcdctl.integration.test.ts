@@ -1,0 +1,26 @@
+import { join } from 'node:path';
+import { judge } from '../support/required-tools.js';
+import { appliedCluster } from '../support/local-cluster.js';
+import { credentialsOf } from './clients.js';
+import { etcdctl, etcdctlWithRetries } from './etcdctl.js';
+import type { Site } from './site.js';
+
+const here: Pick<Site, 'onAdminMachine'> = { onAdminMachine: (program, ...args) => [program, args] };
+
+for (const engine of ['included', 'etcd'] as const)
+  judge('etcd', 'etcdctl').test(`a rejected client is told from an unavailable member: ${engine}`, async (t) => {
+    t.timeout(180_000);
+    const [cluster, other] = [await appliedCluster(t, { engine }), await appliedCluster(t)];
+    const app = await credentialsOf({ user: 'app', folder: cluster.at('users/app') });
+    const outcome = async (credentials = app, key = '/app/a') =>
+      (await etcdctlWithRetries(here, credentials, ['get', key])).outcome;
+    t.is((await etcdctl(here, app, ['get', '/app/a'])).outcome, 'unavailable');
+    t.is((await cluster.run(['up', '--detach'])).code, 0);
+    t.is(await outcome(), 'allowed');
+    t.is(await outcome(app, '/other'), 'denied');
+    t.is(await outcome({ ...app, ca: join(other.dir, 'pki/ca.crt') }), 'rejected');
+    t.is(
+      await outcome({ ...app, certificate: other.at('users/app/app.crt'), key: other.at('users/app/app.key') }),
+      'rejected',
+    );
+  });

@@ -1,6 +1,0 @@
-import { judge } from '../judges.js';
-import { testSequence } from './replay.js';
-import { writtenSequences } from './written.js';
-
-for (const sequence of writtenSequences.etcd.slice(0, 1))
-  testSequence(judge('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);

@@ -1,0 +1,80 @@
+// Runs the commands of the README and the guide as they are written, at a terminal that answers every question with yes.
+
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { mkdir, symlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { ExecutionContext } from 'ava';
+import { quoteShell } from '#templates';
+import { temporaryFolder } from '../support/certificates.js';
+import { judge } from '../support/required-tools.js';
+import { codeBlocks } from '../support/markdown.js';
+import { main } from '../support/quorate.js';
+
+// In namespaces of its own: the commands use the default ports, and no member outlives them.
+const isolated = 'unshare --map-root-user --net --pid --fork --kill-child --mount-proc';
+const withTools = judge('etcdctl', 'unshare', 'ip', 'script');
+
+/** On a busy machine, `doctor` warns that members respond slowly. */
+const commandsOf = (page: string): string =>
+  codeBlocks(readFileSync(page, 'utf8'), 'sh')
+    .join('')
+    .replace(/^quorate doctor/m, '$& || [ $? = 2 ]');
+
+/** @returns the screen @throws if a command fails */
+async function run(t: ExecutionContext, commands: string): Promise<string> {
+  t.timeout(400_000);
+  const folder = await temporaryFolder(t);
+  const [bin, home] = [join(folder, 'bin'), join(folder, 'home')];
+  for (const path of [bin, home]) await mkdir(path);
+  await symlink(main, join(bin, 'quorate'));
+  const env = {
+    HOME: home,
+    PATH: [bin, dirname(process.execPath), process.env.PATH].join(':'),
+    QUORATE_PLAIN: '1',
+    NO_COLOR: '1',
+  };
+  const script = `stty cols 200 rows 50\nip link set lo up\n${commands}`;
+  const command = `${isolated} sh -ec ${quoteShell(script)}`;
+  const running = promisify(execFile)('script', ['-qec', command, '/dev/null'], {
+    cwd: home,
+    env,
+    timeout: 360_000,
+    killSignal: 'SIGKILL',
+  });
+  let unanswered = '';
+  running.child.stdout?.on('data', (text) => {
+    unanswered += text;
+    if (!/\[yes\s+or\s+no,[^\]]*\]:/.test(unanswered)) return;
+    unanswered = '';
+    running.child.stdin?.write('y\n');
+  });
+  return (await running).stdout;
+}
+
+withTools.serial(
+  "the README's examples print what it shows, and the guide's commands work on its cluster",
+  async (t) => {
+    const lines = codeBlocks(readFileSync('README.md', 'utf8'), 'console').join('').split('\n');
+    const examples = lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
+    const pages = [
+      'docs/guide/changes.md',
+      'docs/guide/backup.md',
+      'docs/guide/troubleshooting.md',
+      'docs/guide/people.md',
+    ];
+    const screen = await run(t, [...examples, ...pages.map(commandsOf)].join('\n'));
+    for (const shown of lines.filter((line) => !/^[$…]/.test(line)))
+      t.true(screen.includes(shown.replace('✔ ', '')), `${shown} is not in:\n${screen}`);
+  },
+);
+
+withTools.serial('the commands of the tutorial, and those that generate files, succeed', async (t) => {
+  const screen = await run(
+    t,
+    `${commandsOf('docs/guide/getting-started.md')}rm -r quorate\n${commandsOf('docs/guide/files.md')}`,
+  );
+  t.regex(screen, /^OK\r$/m);
+  t.regex(screen, /stopped m1, m2, m3.*sh install-NAME\.sh/s);
+});

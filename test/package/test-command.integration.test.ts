@@ -1,0 +1,50 @@
+import { execFile } from 'node:child_process';
+import { cp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import test from 'ava';
+import { temporaryFolder } from '../support/certificates.js';
+
+const sources = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench', 'scripts'];
+const settings = ['package.json', 'tsconfig.json', 'package-lock.json', 'ava.config.js'];
+
+test('npm test runs files on the current source, and resumes with those that have not passed', async (t) => {
+  t.timeout(300_000);
+  const clone = await temporaryFolder(t);
+  // Other test files write to dist/test meanwhile.
+  for (const path of [...sources, ...settings, 'dist'])
+    await cp(path, join(clone, path), { recursive: true, filter: (each) => each !== 'dist/test' });
+  await symlink(resolve('node_modules'), join(clone, 'node_modules'));
+  const source = join(clone, 'wizard/cli/wrap.ts');
+  await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
+  const npmTest = (...args: string[]) =>
+    promisify(execFile)('npm', ['test', '--', ...args], { cwd: clone }).then(
+      ({ stdout }) => ({ code: 0, printed: stdout }),
+      ({ code, stdout, stderr }) => ({ code, printed: `${stdout}${stderr}` }),
+    );
+
+  const fileByFile = ['--suite=release', 'test/wizard/cli/wrap.integration.test.ts', 'test/cluster/driver/turns.test.ts'];
+  const broken = await npmTest(...fileByFile);
+  t.is(broken.code, 1, broken.printed);
+  t.regex(broken.printed, /\d+ tests failed.*1 passed now, 0 earlier, 1 failed/s);
+
+  const compiledAt = async () => (await stat(join(clone, 'dist/test/wizard/cli/wrap.integration.test.js'))).mtimeMs;
+  const before = await compiledAt();
+  await cp('wizard/cli/wrap.ts', source, { preserveTimestamps: true });
+  await rm(join(clone, 'dist/wizard/index.js'));
+  const restored = await npmTest(...fileByFile, '--resume');
+  t.is(restored.code, 0, restored.printed);
+  t.regex(restored.printed, /\[1\/1\] wizard\/cli\/wrap\n.*1 passed now, 1 earlier, 0 failed/s);
+  t.is(await compiledAt(), before, 'an unchanged file keeps its output');
+
+  await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
+  const options = { cwd: clone, env: { ...process.env, TESTS: undefined } };
+  const direct = await promisify(execFile)('npx', ['ava', 'test/wizard/cli/wrap.integration.test.ts'], options).catch(
+    (error) => error,
+  );
+  t.regex(direct.stdout, /\d+ tests failed/);
+
+  const missing = await npmTest('test/wizard/cli/warp.test.ts');
+  t.is(missing.code, 2);
+  t.regex(missing.printed, /there is no test file test\/wizard\/cli\/warp\.test\.ts/);
+});

@@ -1,0 +1,53 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { until } from '../support/until.js';
+import { adminOf } from './quorate.js';
+import { bootServers, onServers, type Servers } from './servers.js';
+
+const execute = promisify(execFile);
+
+/** The serial of the certificate that a member shows. */
+async function servedSerial({ admin }: Pick<Servers<1>, 'admin'>, address: string): Promise<string> {
+  const line = `openssl s_client -connect ${address}:2379 </dev/null 2>/dev/null | openssl x509 -noout -serial`;
+  return (await execute(...admin('sh', '-c', line))).stdout.trim();
+}
+
+const whatIsLeft =
+  'ls -A /opt /usr/local/bin /etc/quorate /var/lib/quorate /var/lib/etcd /etc/systemd/system/quorate* 2>/dev/null || true';
+
+onServers.test('deploy brings a cluster to three servers, and later changes, and takes it away again', async (t) => {
+  t.timeout(300_000);
+  const servers = await bootServers(t, 3);
+  const { dir, quorate, done } = await adminOf(t, servers, 'included');
+  const [h1] = servers.servers;
+  const first = await done('deploy', '--yes');
+  t.regex(first, /m3 \(10\.78\.0\.13\): needs changes\n1\. m1, m2, m3: upload and test release .*\n2\. .*, start, /);
+  t.regex(first, /demo is healthy: m1, m2, m3\n[\s\S]*verified: requests without a certificate are rejected/);
+  t.regex(first, /\nverified: a key was written, read and deleted\n$/);
+  t.like(await quorate('kv', 'get', '--prefix', '', '--as', 'root'), { code: 0, stdout: '' });
+  t.regex(await done('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
+
+  await done('kv', 'put', '/app/hello', 'world');
+  const before = await servedSerial(servers, h1.address);
+  await done('cert', 'renew', '--all', '--yes');
+  await until('m1 uses its renewed certificate', async () => (await servedSerial(servers, h1.address)) !== before);
+
+  // Two hosts are unreachable from this machine only: a recovery would split the cluster.
+  const route = (verb: string) => execute(...servers.admin('ip', 'route', verb, 'unreachable', '10.78.0.12/31'));
+  await route('add');
+  const cutOff = await quorate('recover', '--drop', 'm2', 'm3', '--yes');
+  t.is(cutOff.code, 1);
+  t.regex(cutOff.stderr, /the cluster has a quorum, but this machine can't reach m2, m3/);
+  await route('delete');
+
+  t.regex(await done('member', 'replace', 'm2', '--yes'), /m2 has joined the cluster as a voter/);
+  const snapshot = join(dir, 'backup.db');
+  await done('snapshot', 'save', snapshot);
+  await done('kv', 'put', '/app/hello', 'later');
+  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), /move the data aside, and use the restored data/);
+  t.regex((await quorate('kv', 'get', '/app/hello')).stdout, /world\n$/);
+
+  await done('deploy', '--remove', '--data', '--yes');
+  t.is(await h1.run(whatIsLeft), '/opt:\n\n/usr/local/bin:\n');
+});

@@ -1,0 +1,199 @@
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import type { EngineName } from '../../wizard/plan/plan.js';
+import { serviceName } from '../../wizard/plan/plan.js';
+import { engineNames } from '../../wizard/plan/values.js';
+import { releasedMain } from '../support/released.js';
+import { until } from '../support/until.js';
+import { readState, writeState } from '../support/state.js';
+import { type Admin, adminAt, programOf, withCommandHost } from './quorate.js';
+import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
+import { clientOf, copyInstaller, copyOf, enginesOr, folderWithPlan, refused, stateOf } from './site.js';
+
+// The checks of each engine share one server, and follow each other.
+
+interface Site {
+  readonly t: ExecutionContext;
+  readonly engine: EngineName;
+  readonly network: Servers<1>;
+  readonly host: Server;
+  /** The newest copy of DIR. */
+  admin: Admin;
+}
+
+const outdated = /is an outdated copy: .*nothing was changed/;
+
+async function otherClustersAreRefused({ t, engine, network, host }: Site): Promise<void> {
+  const before = await stateOf(host);
+  const ports = ', clientPort: 2479, peerPort: 2480';
+  for (const other of engineNames) {
+    const events = await folderWithPlan(t, network, { engine: other, name: 'events', ports });
+    t.regex(await refused(t, events, 'deploy', '--yes', ...programOf(other)), /member m1 of cluster demo/);
+    t.regex(await refused(t, events, 'deploy', '--remove', '--yes', '--data'), /member m1 of cluster demo/);
+  }
+  const pods = await folderWithPlan(t, network, { engine: 'etcd', name: 'events', run: 'static-pod', ports });
+  t.regex(await refused(t, pods, 'deploy', '--remove', '--yes', '--data'), /member m1 of cluster demo/);
+  await copyInstaller(pods, host, 'events.sh');
+  for (const args of ['', '--uninstall --data'])
+    await t.throwsAsync(host.run(`sh events.sh ${args}`), { message: /this host has member m1 of cluster demo/ });
+
+  const sameName = await folderWithPlan(t, network, { engine });
+  for (const args of [[], ['--remove', '--data']])
+    t.regex(
+      await refused(t, sameName, 'deploy', '--yes', ...args),
+      /trust a CA that .* does not have[\s\S]*--replace-ca/,
+    );
+  t.false((await readdir(sameName.dir)).includes('pki'));
+  t.is(await stateOf(host), before);
+}
+
+/** On a host without a record. */
+async function revocationsOfEarlierReleaseStay({ t, network, host, admin }: Site, released: Admin): Promise<void> {
+  const old = await copyOf(t, network, admin);
+  await copyInstaller(old, host, 'old.sh');
+  await released.done('user', 'add', 'guest', '--role', 'writer');
+  await released.done('user', 'remove', 'guest', '--yes');
+  const before = await stateOf(host);
+  t.regex(await refused(t, old, 'deploy', '--yes'), /m1: it rejects 1 certificate that this copy has not revoked/);
+  t.regex(await refused(t, old, 'bootstrap'), outdated);
+  for (const args of ['', '--recover'])
+    await t.throwsAsync(host.run(`sh old.sh ${args}`), { message: /it lacks revocations that this host has/ });
+  t.is(await stateOf(host), before);
+}
+
+async function filesAreRenamedIntoPlace({ t, host, admin }: Site): Promise<void> {
+  await host.run('chmod 751 /etc/systemd');
+  const trace = 'strace -f -y -qq -e trace=%file,fchmod -o /root/trace -p $(systemctl show --value -p MainPID ssh)';
+  await host.run(`systemd-run --quiet --unit=trace ${trace}`);
+  await admin.done('cert', 'renew', 'm1', '--yes');
+  await admin.done('cert', 'crl', '--renew', '--yes');
+  await host.run('systemctl stop trace');
+  const calls = await readFile(join(host.disk, 'root/trace'), 'utf8');
+  t.deepEqual(calls.match(/chmod.*["<]\/?etc(\/systemd(\/system)?)?\/?[">].*/g), null);
+  t.deepEqual(
+    calls
+      .match(/(unlink.*ca\.crl\.der"|open.*etc\/quorate-crl\/ca\.crl\.der", O_WRONLY).*/g)
+      ?.filter((call) => !call.includes('/run/')) ?? [],
+    [],
+  );
+  t.regex(calls, /rename.*"\/etc\/quorate-crl\/ca\.crl\.der"/);
+  t.is(await host.run('stat -c %a /etc /etc/systemd /etc/quorate /etc/quorate-crl'), '755\n751\n700\n755\n');
+}
+
+async function unexpectedRestartIsReported({ t, engine, host, admin }: Site): Promise<void> {
+  const crash = `#!/bin/sh\nrm /usr/local/bin/tar\nsystemctl restart ${serviceName({ engine })}\nexec /bin/tar "$@"\n`;
+  await writeFile(join(host.disk, 'usr/local/bin/tar'), crash, { mode: 0o755 });
+  t.regex(await admin.done('cert', 'crl', '--renew', '--yes'), /warning: m1 restarted unexpectedly/);
+}
+
+async function tcshRunsNoScript({ t, host, admin }: Site): Promise<void> {
+  const before = await stateOf(host);
+  await host.run(
+    'usermod --shell /usr/bin/tcsh root 2>/dev/null || sed -i "/^root:/ s,[^:]*$,/usr/bin/tcsh," /etc/passwd',
+  );
+  t.regex(await admin.done('deploy', '--dry-run'), /m1 .*: up to date/);
+  await host.run("sed -i '/^root:/ s,[^:]*$,/bin/bash,' /etc/passwd");
+  t.is(await stateOf(host), before);
+}
+
+async function oldCopiesAreRefused(site: Site): Promise<void> {
+  const { t, network, host, admin } = site;
+  const eve = await clientOf(t, network, admin, 'eve');
+  t.is(await eve('put', '/app/x', 'kept'), 'OK');
+  const [old, diverged] = [await copyOf(t, network, admin), await copyOf(t, network, admin)];
+  await copyInstaller(old, host, 'old.sh');
+  // Commands that change nothing leave all copies current.
+  await old.done('bootstrap');
+  await admin.done('user', 'add', 'ann', '--role', 'writer');
+  t.regex(await refused(t, old, 'access', 'apply', '--prune'), outdated);
+  await t.throwsAsync(host.run('sh old.sh'), { message: /this host was deployed from a newer copy/ });
+
+  // One change each, made while the host does not answer.
+  const plan = join(diverged.dir, 'quorate.yaml');
+  const text = await readFile(plan, 'utf8');
+  await writeFile(plan, text.replace('ssh: {', 'ssh: { port: 23,'));
+  t.regex(await diverged.done('user', 'add', 'bob', '--role', 'writer'), /warning: no host can confirm/);
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace('port: 23,', ''));
+  t.regex(await refused(t, diverged, 'deploy', '--yes'), outdated);
+
+  await rm(join(admin.dir, 'run'), { recursive: true });
+  await admin.done('user', 'remove', 'eve', '--yes');
+  const before = await stateOf(host);
+  const commands = [
+    'deploy --yes',
+    'deploy --remove --yes',
+    'upkeep',
+    'user add eve',
+    'invite eve',
+    'member add m2 10.78.0.12',
+  ];
+  for (const command of commands) t.regex(await refused(t, old, ...command.split(' ')), outdated);
+  t.is(await stateOf(host), before);
+
+  // The newest copy is lost.
+  t.regex(await old.done('deploy', '--recover', '--yes'), /imported 1 revocation[\s\S]*quorate user remove eve/);
+  await old.done('deploy', '--yes');
+  t.is(await eve('--dial-timeout=1s', '--command-timeout=1s', 'put', '/app/x', 'back'), 'refused');
+  await old.done('user', 'remove', 'eve', '--yes');
+  t.regex(await refused(t, admin, 'bootstrap'), outdated);
+  site.admin = old;
+}
+
+async function newCaIsInstalledOnRequest(site: Site): Promise<void> {
+  const { t, engine, network, host, admin } = site;
+  const fresh = await folderWithPlan(t, network, { engine });
+  await copyInstaller(fresh, host, 'fresh.sh');
+  await t.throwsAsync(host.run('sh fresh.sh'), { message: /this host trusts another CA/ });
+  await fresh.done('deploy', '--yes', '--replace-ca');
+  t.is(await (await clientOf(t, network, fresh, 'app'))('get', '/app/x', '--print-value-only'), 'kept');
+  t.regex(await refused(t, admin, 'deploy', '--yes'), /trust a CA that .* does not have/);
+  site.admin = fresh;
+}
+
+async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, host, admin }: Site): Promise<void> {
+  const unit = serviceName({ engine });
+  t.regex(await refused(t, admin, 'member', 'replace', 'm1', '10.78.0.1', '--yes'), /the last voter/);
+  t.regex(await refused(t, admin, 'member', 'add', 'm2', '10.78.0.1', '--yes'), /port 22/);
+
+  await host.run(`systemctl stop ${unit}; mv /var/lib/${unit} /root/data`);
+  writeState(admin.dir, 'hosts', '{');
+  t.regex(await refused(t, admin, 'deploy', '--yes'), /state\.json is damaged in "hosts"\nhint: /);
+  // As in a folder of an earlier release whose run/ was deleted.
+  writeState(admin.dir, 'hosts', undefined);
+  writeState(admin.dir, 'lineage', { ...readState(admin.dir, 'lineage'), members: [] });
+  t.regex(await refused(t, admin, 'deploy', '--yes'), /the data of m1 is gone/);
+  await copyInstaller(admin, host, 'fresh.sh');
+  await t.throwsAsync(host.run('sh fresh.sh'), { message: /the data of m1 is gone/ });
+  await host.run(`mv /root/data /var/lib/${unit}`);
+
+  await admin.done('deploy', '--remove', '--yes');
+  for (const name of ['demo', 'events'])
+    await refused(t, await folderWithPlan(t, network, { engine, name }), 'deploy', '--remove', '--yes', '--data');
+  await admin.done('deploy', '--yes', ...programOf(engine));
+  const app = await clientOf(t, network, admin, 'app');
+  await until('the data is there', async () => (await app('get', '/app/x', '--print-value-only')) === 'kept');
+}
+
+for (const engine of enginesOr('etcd')) {
+  onServersWith('tcsh', 'strace', 'etcdctl').test(
+    `only the newest copy of its own folder changes a host: ${engine}`,
+    async (t) => {
+      t.timeout(900_000);
+      const network = withCommandHost(t, await bootServers(t, 1));
+      const admin = await folderWithPlan(t, network, { engine });
+      const site: Site = { t, engine, network, host: network.servers[0], admin };
+      const released = adminAt(t, network, admin.dir, await releasedMain('0.1.0'));
+      await released.done('deploy', '--yes', ...programOf(engine));
+      await otherClustersAreRefused(site);
+      await revocationsOfEarlierReleaseStay(site, released);
+      await admin.done('deploy', '--yes');
+      await filesAreRenamedIntoPlace(site);
+      await unexpectedRestartIsReported(site);
+      await tcshRunsNoScript(site);
+      await oldCopiesAreRefused(site);
+      await newCaIsInstalledOnRequest(site);
+      await dataIsNeitherReplacedNorDeletedByMistake(site);
+    },
+  );
+}

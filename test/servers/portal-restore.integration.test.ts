@@ -1,0 +1,45 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { until } from '../support/until.js';
+import { adminIn, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+
+onServers.test('a portal beside a member knows after a restore who was removed, and who joined', async (t) => {
+  t.timeout(450_000);
+  const booted = withCommandHost(t, await bootServers(t, 1));
+  const [h1] = booted.servers;
+  const { dir, quorate, done } = await adminIn(t, booted);
+  await writeFile(
+    join(dir, 'quorate.yaml'),
+    `version: 1
+cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig}, user: admin } }
+members: [{ name: m1, host: ${h1.address} }]
+access:
+  roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
+portal: { host: ${h1.address}, member: m1 }
+`,
+  );
+  const isHealthy = async () => (await h1.run('curl -sk https://localhost:8443/healthz || true')) === 'ok\n';
+  const joined = async (name: string, folder: string): Promise<string> => {
+    const { link, code } = JSON.parse((await quorate('invite', name, '--role', 'writer', '--json')).stdout);
+    process.env.CODE = code;
+    await done('join', link, '--code-env', 'CODE', '--out', join(dir, folder));
+    return join(dir, folder);
+  };
+  await done('deploy', '--yes');
+  await until('the portal is healthy', isHealthy);
+  const dan = await joined('dan', 'dan');
+  await done('snapshot', 'save', join(dir, 'snapshot.db'));
+  t.notRegex(await done('user', 'remove', 'dan', '--yes'), /the portal did not answer/);
+  const eve = await joined('eve', 'eve');
+
+  await done('snapshot', 'restore', join(dir, 'snapshot.db'));
+  const said = await done('deploy', '--restore', '--yes');
+  t.regex(said, /were removed since: dan\n/);
+  await until('the portal is healthy again', isHealthy);
+  await done('user', 'renew', eve);
+  await joined('dan', 'dan-again');
+  t.regex((await quorate('user', 'renew', dan)).stderr, /does not renew this certificate/);
+  t.is((await quorate('user', 'kit', dan)).code, 1);
+  t.regex(await done('user', 'remove', 'eve', '--yes'), /^revoked [\da-f]{32}, [\da-f]{32}$/m);
+});

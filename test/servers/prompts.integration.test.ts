@@ -1,0 +1,53 @@
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { quoteShell } from '#templates';
+import { main } from '../support/quorate.js';
+import { openPane } from '../support/tmux.js';
+import { adminIn } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+
+/** Several frames of the spinner. */
+const redrawMs = 400;
+
+onServers.test("ssh's questions stay on the screen, also those for a jump host", async (t) => {
+  t.timeout(180_000);
+  const booted = await bootServers(t, 1);
+  const { dir, done } = await adminIn(t, booted);
+  const key = join(booted.sshConfig, '../key');
+  copyFileSync(key, `${key}-encrypted`);
+  execFileSync('ssh-keygen', ['-q', '-p', '-N', 'open sesame', '-f', `${key}-encrypted`]);
+  writeFileSync(
+    join(dir, 'ssh_config'),
+    `UserKnownHostsFile ${dir}/known_hosts
+User root
+Host jump
+  HostName h1
+  IdentityFile ${key}
+Host 10.78.0.11
+  ProxyJump jump
+  IdentityFile ${key}-encrypted
+`,
+  );
+  writeFileSync(
+    join(dir, 'quorate.yaml'),
+    'version: 1\ncluster: { name: demo, run: systemd, ssh: { config: ssh_config } }\nmembers: [{ name: m1, host: 10.78.0.11 }]\n',
+  );
+  await done('apply');
+  const command = booted.admin('env', '-u', 'NO_COLOR', process.execPath, main, 'deploy', '--dir', dir);
+  const pane = openPane(t, command.flat().map(quoteShell).join(' '));
+  for (const [question, reply] of [
+    [/host 'h1 .*continue connecting \S+\?\s*$/s, 'yes'],
+    [/host '10\.78\.0\.11 .*continue connecting \S+\?\s*$/s, 'yes'],
+    [/Enter passphrase for key \S+\s*$/, 'open sesame'],
+    [/Run these steps over SSH, as root\? \S+\s*$/, 'n'],
+  ] as const) {
+    const screen = await pane.shows(question);
+    await delay(redrawMs);
+    t.is(await pane.shows(/^/), screen);
+    pane.type(reply);
+    pane.press('Enter');
+  }
+  t.regex(await pane.shows(/ended with/), /no host was changed/);
+});

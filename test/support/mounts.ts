@@ -1,0 +1,20 @@
+// Tests that mount a small or read-only file system.
+
+import { spawnSync } from 'node:child_process';
+import { tmpdir } from 'node:os';
+import { type Judge, judge, unavailable } from './required-tools.js';
+
+/** The options of `unshare` for a private mount namespace. Users other than root also need a user namespace. */
+export const mountNamespace: readonly string[] =
+  process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
+
+function needsMounts(options: readonly string[], programs: readonly string[]): Judge {
+  const { status } = spawnSync('unshare', [...options, 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]);
+  return status === 0 ? judge(...programs) : unavailable('this user may not mount a file system');
+}
+
+/** For tests that mount within `mountNamespace`. */
+export const withMountNamespace = (...programs: readonly string[]): Judge => needsMounts(mountNamespace, programs);
+
+/** For tests that use the mount in their own process, which needs root. */
+export const withMounts = (): Judge => needsMounts(['--mount'], []);

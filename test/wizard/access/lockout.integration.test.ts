@@ -1,0 +1,80 @@
+import { execFile } from 'node:child_process';
+import { mkdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { temporaryFolder } from '../../support/certificates.js';
+import { handMadeEtcd } from '../../support/hand-made-etcd.js';
+import { judge } from '../../support/required-tools.js';
+import { runHere } from '../../support/quorate.js';
+import { etcdctlWith, succeed } from '../../support/filled-clusters.js';
+
+const execute = promisify(execFile);
+
+/** Issues `file`.crt and `file`.key with the CA in `folder`. */
+async function issue(folder: string, commonName: string, file: string): Promise<void> {
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', `${file}.key`];
+  const signer = ['-CA', 'ca.crt', '-CAkey', 'ca.key', '-addext', 'basicConstraints=CA:FALSE'];
+  await execute('openssl', ['req', '-x509', ...key, ...signer, '-subj', `/CN=${commonName}`, '-out', `${file}.crt`], {
+    cwd: folder,
+  });
+}
+
+judge('etcd', 'etcdctl', 'openssl').test(
+  'auth is enabled on an adopted cluster only after its clients were listed and that was confirmed',
+  async (t) => {
+    t.timeout(180_000);
+    const { folder, endpoints, asRoot, etcdctl, stop } = await handMadeEtcd(t, { asks: true });
+    const elsewhere = await temporaryFolder(t);
+    await issue(folder, 'etcd-client', join(folder, 'client'));
+    await issue(folder, 'backup-job', join(elsewhere, 'job'));
+    const apiServer = etcdctlWith([
+      `--endpoints=${endpoints[0]}`,
+      `--cacert=${join(folder, 'ca.crt')}`,
+      `--cert=${join(folder, 'client.crt')}`,
+      `--key=${join(folder, 'client.key')}`,
+    ]);
+    const writes = async (): Promise<boolean> => (await apiServer('put', '/registry/a', '1')) === 'OK\n';
+    t.true(await writes());
+    const dir = join(folder, 'dir');
+    const attempt = (...words: string[]) => runHere([...words, '--dir', dir]);
+    const run = (...words: string[]) => succeed(t, attempt(...words));
+    await attempt('adopt', '--endpoints', endpoints[0] ?? '', ...asRoot);
+    await run('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
+    await run('apply');
+    await run('kubeadm');
+
+    const refused = await attempt('bootstrap', '--clients', elsewhere);
+    t.is(refused.code, 1);
+    for (const name of ['etcd-client', 'backup-job'])
+      t.regex(refused.stderr, new RegExp(`would be locked out: ${name} \\(`));
+    t.regex(refused.stderr, /gets no user, as a member needs none: server /);
+    t.regex(refused.stderr, /keeps access over gRPC: root /);
+    t.regex(refused.stderr, /client of the HTTP API.* is locked out unless/);
+    t.regex(refused.stderr, /Kubernetes uses this store/);
+    t.is((await attempt('bootstrap', '--yes', '--clients', join(elsewhere, 'job.key'))).code, 2);
+    t.true(await writes());
+
+    const undo = /^to undo it: (.*)$/m.exec(await run('bootstrap', '--yes'))?.[1] ?? 'false';
+    t.false(await writes());
+    await execute('sh', ['-c', undo]);
+    t.true(await writes());
+
+    // Starting the members is no reason to enable it either.
+    await stop();
+    for (const at of [0, 1, 2]) {
+      await mkdir(join(dir, `data/n${at}`), { recursive: true });
+      await rename(join(folder, `data${at}/member`), join(dir, `data/n${at}/member`));
+    }
+    t.teardown(() => attempt('down'));
+    t.regex(await run('up', '-d'), /auth is disabled/);
+    t.true(await writes());
+
+    await run('user', 'add', 'etcd-client', '--role', 'root');
+    t.regex(
+      await run('bootstrap', '--yes'),
+      /keeps access over gRPC: etcd-client .*, as root[\s\S]*verified at n0, n1, n2: etcd-client keeps access/,
+    );
+    t.true(await writes());
+    t.regex(await etcdctl('user', 'list'), /etcd-client/);
+  },
+);

@@ -1,0 +1,99 @@
+import test from 'ava';
+import { judge } from '../../support/required-tools.js';
+import { discardData, engines, etcdctlAs, succeed } from '../../support/filled-clusters.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+import { writeState } from '../../support/state.js';
+
+const judges = judge('etcd', 'etcdctl');
+const denied = /permission denied/;
+
+for (const engine of engines) {
+  judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
+    t.timeout(120_000);
+    const cluster = await appliedCluster(t, { engine });
+    const run = (...words: string[]) => succeed(t, cluster.run(words));
+    const edit = (from: string, to: string) => cluster.writePlan((plan) => plan.replace(from, to));
+    const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
+    await run('up', '-d');
+    await root('user', 'add', 'other', '--no-password');
+    await root('user', 'grant-role', 'other', 'writer');
+    await root('role', 'grant-permission', 'writer', 'readwrite', '/direct');
+
+    edit('access: readwrite', 'access: read');
+    t.regex(
+      await run('status'),
+      /warning: role writer: .*- write prefix \/app\/.*\n(warning: .*\n)*hint: quorate apply --live/,
+    );
+    await run('upkeep');
+    t.is(await app('put', '/app/a', '1'), 'OK\n');
+    const narrowed = await run('up', '-d');
+    t.regex(narrowed, /^revoked write prefix \/app\/ from role writer$/m);
+    t.regex(narrowed, /pending: .*\n {2}role writer: - readwrite key \/direct\n/);
+    t.regex(await app('put', '/app/a', '2'), denied);
+    t.is(await app('get', '/app/a'), '/app/a\n1\n');
+    t.is(await app('put', '/direct', '1'), 'OK\n');
+
+    edit('prefix: /app/', 'prefix: /app/public/');
+    t.regex(await run('bootstrap'), /^revoked read prefix \/app\/ from role writer$/m);
+    t.regex(await app('get', '/app/a'), denied);
+
+    await run('down');
+    edit('roles: [writer]', 'roles: []');
+    t.regex(await run('init', '--yes'), /^revoked role writer from user app$/m);
+    t.regex(await app('put', '/direct', '2'), denied);
+    t.regex(await root('user', 'get', 'other'), /Roles: writer/);
+    await run('access', 'apply');
+    t.notRegex(await run('status'), /warning: (role|user) /);
+  });
+
+  judges.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {
+    t.timeout(120_000);
+    const cluster = await appliedCluster(t, { engine });
+    const run = (...words: string[]) => succeed(t, cluster.run(words));
+    const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
+    await run('up', '-d');
+    await run('user', 'add', 'dan', '--role', 'root');
+    const dan = etcdctlAs(cluster, 'dan');
+    await root('user', 'grant-role', 'app', 'root');
+    await root('user', 'add', 'other', '--no-password');
+    await run('snapshot', 'save', cluster.at('../saved.db'));
+    await run('user', 'remove', 'dan', '--yes');
+    await run('user', 'add', 'eve', '--role', 'writer');
+    cluster.writePlan((plan) => plan.replace('name: app, roles: [writer]', 'name: app, roles: []'));
+    await run('access', 'apply');
+
+    await discardData(t, cluster);
+    await run('snapshot', 'restore', cluster.at('../saved.db'));
+    const output = await run('up', '-d');
+    t.regex(output, /came back with the snapshot, but were removed since: dan$/m);
+    t.regex(output, /came back with the snapshot, and are not in the plan: other$/m);
+    t.regex(output, /missing from the snapshot: eve$/m);
+    t.is(await root('user', 'list'), 'app\neve\nother\nroot\n');
+    t.regex(await app('put', '/app/a', '1'), denied);
+    t.not(await dan('put', '/app/a', '1', '--command-timeout=1s'), 'OK\n');
+    t.is(await etcdctlAs(cluster, 'eve')('put', '/app/a', '1'), 'OK\n');
+    t.notRegex(await run('up', '-d'), /snapshot/);
+  });
+}
+
+test('without a history, a narrowed role is reported as pending; a damaged history is an error', async (t) => {
+  const cluster = await appliedCluster(t);
+  await succeed(t, cluster.run(['up', '-d']));
+  writeState(cluster.dir, 'accessHistory', undefined);
+  cluster.writePlan((plan) => plan.replace('access: readwrite', 'access: read'));
+  t.regex(await succeed(t, cluster.run(['up', '-d'])), /access changes are pending: quorate access apply/);
+  writeState(cluster.dir, 'accessHistory', '{');
+  const { code, stderr } = await cluster.run(['bootstrap']);
+  t.is(code, 1);
+  t.regex(stderr, /state\.json is damaged in "accessHistory"\nhint: .*delete "accessHistory"/);
+});
+
+test('the self-check does not sign in with a revoked certificate', async (t) => {
+  const cluster = await appliedCluster(t);
+  const run = (...words: string[]) => succeed(t, cluster.run(words));
+  await run('up', '-d');
+  await run('cert', 'revoke', 'app', '--yes');
+  t.regex(await run('bootstrap'), /^verified: requests without a certificate are rejected$/m);
+  await run('user', 'add', 'bob', '--role', 'writer');
+  t.regex(await run('bootstrap'), /as are unauthorized requests by bob/);
+});

@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs';
+import test from 'ava';
+import { collectInventory } from '../../../wizard/certificates/inventory/inventory.js';
+import { parsePlanText } from '../../../wizard/plan/parse.js';
+import type { Member } from '../../../wizard/plan/plan.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+
+test('the inventory notices another certificate than the one in DIR at either port of a member', async (t) => {
+  const { dir, at, run } = await appliedCluster(t);
+  t.like(await run(['up', '--detach']), { code: 0 });
+  const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const context = { dir, now: () => new Date(), signal: new AbortController().signal };
+  const differing = async (members: readonly Member[]): Promise<string[]> => {
+    const entries = await collectInventory({ ...plan, members }, context, { only: 'live' });
+    return entries
+      .filter(({ kind, certificate }) => kind === 'served' && certificate !== undefined)
+      .map(({ name }) => name);
+  };
+  t.deepEqual(await differing(plan.members), []);
+  const swapped = plan.members.map((member) => ({
+    ...member,
+    clientPort: member.peerPort,
+    peerPort: member.clientPort,
+  }));
+  t.deepEqual(await differing(swapped), ['m1/server (served)', 'm1/peer (served)']);
+});

@@ -1,0 +1,21 @@
+import test from 'ava';
+import { runHere } from '../../support/quorate.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+
+test('commands that only talk to the store work with one endpoint and no DIR', async (t) => {
+  const cluster = await appliedCluster(t, { count: 3 });
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const kit = cluster.at('users/root');
+  const connection = `--endpoints https://127.0.0.1:${cluster.members[1]?.clientPort} --cacert ${kit}/ca.crt --cert ${kit}/root.crt --key ${kit}/root.key`;
+  const json = async (line: string) => {
+    const { code, stdout, stderr } = await runHere(
+      `${line} ${connection} --json --dir ${cluster.at('none')}`.split(' '),
+    );
+    t.is(code, 0, stderr);
+    return JSON.parse(stdout);
+  };
+  for (const line of ['status', 'member list'])
+    t.deepEqual((await json(line)).members.map(({ name }: { name: string }) => name).sort(), ['m1', 'm2', 'm3']);
+  t.is((await json(`snapshot save ${cluster.at('a.db')}`)).checksum, 'verified');
+  t.is((await json('defrag')).defragmented.length, 3);
+});

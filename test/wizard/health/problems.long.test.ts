@@ -1,6 +1,0 @@
-import { judge } from '../../judges.js';
-import { checkProblemCases } from './problem-cases.js';
-
-judge('etcd', 'etcdctl').test('every report shows each problem until it is fixed: etcd', (t) =>
-  checkProblemCases(t, 'etcd'),
-);

@@ -1,0 +1,278 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import test from 'ava';
+import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { main, quorate, runHere } from '../../support/quorate.js';
+import { film } from '../../support/screens.js';
+import { answer, choose, openPane, select } from '../../support/tmux.js';
+
+const terminal = judge('tmux');
+
+const command = (dir: string): string => `env NO_COLOR=1 '${process.execPath}' '${main}' --dir '${dir}'`;
+
+/** Nothing listens on this port, so every login fails at once. */
+const unreachable = 'me@127.0.0.1:9';
+const withSsh = judge('tmux', 'ssh');
+
+withSsh.test('servers can be pasted in lines, corrected after a failed login, and left for later', async (t) => {
+  t.timeout(120_000);
+  const dir = join(temporaryFolder(t), 'quorate');
+  const pane = openPane(t, command(dir));
+  const { take, end } = film(t, pane, 'systemd', dir);
+  await take('the first question', /⏎ select/);
+  await select(pane, 'on servers with systemd');
+  await choose(pane, 'Engine', 'included');
+  await pane.shows(/\? Servers/);
+  answer(pane, '10.0.1');
+  await take('a wrong answer', /> .*IPv4/);
+  pane.press('Escape');
+  await choose(pane, 'Engine', 'etcd');
+  await pane.shows(/\? Servers/);
+  pane.type(`${unreachable}\rme@127.0.0.2:9\r`);
+  await take('failed logins', /How do you want[\s\S]*⏎ select/);
+  await select(pane, 'Change the servers');
+  await pane.shows(/\? Servers.*127\.0\.0\.2:9/);
+  answer(pane, unreachable);
+  await choose(pane, 'How do you want', 'Install later');
+  await choose(pane, 'What will use it', 'Traefik');
+  await pane.shows(/\? Cluster name \(traefik\)/);
+  pane.press('Enter');
+  await choose(pane, 'Write it now', 'Change something');
+  await take('which answer', /Which answer[\s\S]*⏎ select/);
+  await select(pane, 'Cluster name');
+  await pane.shows(/\? Cluster name/);
+  answer(pane, 'prod');
+  t.false(existsSync(dir));
+  await choose(pane, 'Write it now', 'Write the files');
+  await take('done', /ended with 0/);
+  end();
+  t.is((await quorate(['plan', '--dir', dir, '--offline'])).code, 0);
+});
+
+judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks again after an error', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const pane = openPane(t, command(dir));
+  await choose(pane, 'Where will', 'nowhere');
+  for (const names of ['db/1', 'db.example.org, 10.0.0.6']) {
+    await choose(pane, 'Certificate for', 'a server');
+    await pane.shows(/\? Host names/);
+    answer(pane, names);
+    await pane.shows(/\? Run it/);
+    pane.press('Enter');
+  }
+  await pane.shows(/error: [\s\S]*ended with 0/);
+  const verify = ['verify', '-CAfile', 'pki/ca.crt', '-verify_ip', '10.0.0.6', 'issued/server/db.example.org.crt'];
+  t.regex(execFileSync('openssl', verify, { cwd: dir, encoding: 'utf8' }), /OK/);
+});
+
+judge('tmux', 'openssl').test("the wizard writes only files, under the company's CA", async (t) => {
+  t.timeout(120_000);
+  const folder = temporaryFolder(t);
+  const dir = join(folder, 'quorate');
+  const openssl = (line: string): string =>
+    execFileSync('openssl', line.split(' '), { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650';
+  for (const name of ['acme', 'other'])
+    openssl(`${request} -subj /CN=${name} -addext keyUsage=keyCertSign,cRLSign -keyout ${name}.key -out ${name}.crt`);
+  const pane = openPane(t, `cd '${folder}'; ${command(dir)}`);
+  const reply = async (question: string, text: string): Promise<void> => {
+    await pane.shows(new RegExp(`^\\? ${question}`, 'm'));
+    answer(pane, text);
+  };
+  const nameFiles = async (key: string): Promise<void> => {
+    await reply('CA certificate', 'acme.crt');
+    await reply('CA key', key);
+    await reply('Root certificate', '');
+  };
+  await choose(pane, 'Where will', 'on servers, from files');
+  await choose(pane, 'Which files', 'static pod');
+  await choose(pane, 'Engine', 'etcd');
+  await reply('Addresses', '127.0.0.9');
+  await choose(pane, 'What will use it', 'Kubernetes');
+  await reply('Cluster name', '');
+  await choose(pane, 'Write it now', 'Change something');
+  await choose(pane, 'Which answer', 'Certificate authority');
+  await choose(pane, 'Certificate authority', 'your company');
+  await nameFiles('other.key');
+  await choose(pane, 'How do you want', 'Change the files');
+  await nameFiles('acme.key');
+  await pane.shows(/CA +acme, imported/);
+  t.false(existsSync(dir));
+  await choose(pane, 'Write it now', 'Write the files');
+  await pane.shows(/README\.md[\s\S]*ended with 0/);
+  t.regex(openssl('verify -CAfile acme.crt quorate/members/m1/etc/quorate/server.crt'), /OK/);
+  t.true(existsSync(join(dir, 'members/m1/etc/kubernetes/manifests/m1.yaml')));
+});
+
+judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  for (const [line, code, message] of [
+    [`init ${unreachable} --yes`, 1, /Connection refused.*add --files-only/s],
+    [`init ${unreachable}`, 2, /no terminal/],
+    ['init 10.0.1 --yes', 2, /not a valid IPv4/],
+    ['init --for postgres --yes', 2, /not one of app, kubernetes, patroni/],
+    ['init --files-only', 2, /needs the hosts' addresses\nhint: quorate init HOST… --files-only/],
+    ['init 127.0.0.1:2379 --files-only', 2, /without ports/],
+    ['init 127.0.0.1 --files-only --etcd 3.6.0', 2, /installs no programs/],
+    ['init 127.0.0.1 --files-only --members 3', 2, /differs from the number of hosts/],
+    ['init --members 2 --yes', 2, /not 1, 3, 5 or 7/],
+    ['--yes statsu', 2, /unexpected "statsu" after an option/],
+  ] as const) {
+    const result = await runHere(['--dir', dir, ...line.split(' ')]);
+    t.is(result.code, code, line);
+    t.regex(result.stderr, message);
+  }
+  t.false(existsSync(dir));
+});
+
+terminal.test('a StatefulSet, line by line: 3 is three members, and nothing on the screen is redrawn', async (t) => {
+  t.timeout(120_000);
+  const dir = join(temporaryFolder(t), 'quorate');
+  const pane = openPane(t, `${command(dir)} --plain`);
+  const { take, end } = film(t, pane, 'statefulset-plain', dir);
+  const steps: readonly (readonly [shown: RegExp, typed: string])[] = [
+    [/Where will the cluster run\? \[[^\]]*\]: $/m, '9'],
+    [/is not a number from 1 to 8[\s\S]*: $/m, '5'],
+    [/Engine \[.*: $/m, '<'],
+    [/cluster run\? \[a number, Enter: 5\]: $/m, ''],
+    [/Engine [\s\S]*Engine \[.*: $/m, '2'],
+    [/How many members .*\[.*: $/m, '3'],
+    [/Namespace.*: $/m, ''],
+    [/What will use it.*: $/m, ''],
+    [/Write it now.*: $/m, ''],
+  ];
+  for (const [shown, typed] of steps) {
+    await pane.shows(shown);
+    t.false(existsSync(dir));
+    pane.type(typed);
+    pane.press('Enter');
+  }
+  await take('all of it', /ended with 0/);
+  end();
+});
+
+/** A cluster on another host, whose folder is made. */
+async function madeCluster(t: ExecutionContext, users: readonly string[]): Promise<string> {
+  const folder = temporaryFolder(t);
+  const [dir, answers] = [join(folder, 'quorate'), join(folder, 'answers.yaml')];
+  const declared = users.map((name) => `{ name: ${name}, roles: [w] }`).join(', ');
+  const roles = '[{ name: w, permissions: [{ access: read, prefix: /w/ }] }]';
+  writeFileSync(
+    answers,
+    `version: 1\ncluster: { name: demo, run: systemd }\nmembers: [{ name: m1, host: 127.0.0.1, clientPort: 9, peerPort: 10 }]\naccess: { roles: ${roles}, users: [${declared}] }\n`,
+  );
+  t.is((await quorate(['init', '--yes', '--answers', answers, '--dir', dir])).code, 0);
+  return dir;
+}
+
+terminal.test('in a menu of names that begin with digits, a digit is part of a name and not a line', async (t) => {
+  const dir = await madeCluster(t, ['2nd', '3rd', '1st']);
+  const pane = openPane(t, command(dir));
+  await choose(pane, 'What do you want', 'users');
+  await choose(pane, 'Which task', 'remove a user');
+  await pane.shows(/\? User[\s\S]*3rd[\s\S]*⏎ select\s*$/);
+  pane.type('3');
+  await pane.shows(/❯ 3rd\s[^1]*⏎ select/);
+  pane.press('Enter');
+  await pane.shows(/Remove 3rd/);
+  pane.press('C-c');
+  await pane.shows(/ended with 130/);
+
+  const plain = openPane(t, `${command(dir)} --plain`);
+  answer(plain, /(\d+): users/.exec(await plain.shows(/What do you want to do.*: $/m))?.[1] ?? '');
+  const menu = await plain.shows(/Which task.*: $/m);
+  plain.type(/(\d+): remove a user/.exec(menu)?.[1] ?? '');
+  plain.press('Enter');
+  await plain.shows(/^2nd, w\n3rd, w\n1st, w\nUser \[one of these, Enter: 2nd, < to go back\]: $/m);
+  plain.type('3');
+  plain.press('Enter');
+  await plain.shows(/"3" is not one of 2nd, 3rd, 1st\s/);
+  plain.type('1st');
+  plain.press('Enter');
+  await plain.shows(/Remove 1st/);
+});
+
+terminal.test('on an existing cluster each task leads to a command, and back', async (t) => {
+  t.timeout(120_000);
+  const dir = await madeCluster(t, ['ann']);
+  const pane = openPane(t, `clear; ${command(dir)}`);
+  const { take, end } = film(t, pane, 'day-two', dir);
+  await take('tasks', /⏎ select/);
+  const open = async (group: string, label: string): Promise<void> => {
+    await choose(pane, 'What do you want', group);
+    await choose(pane, 'Which task', label);
+  };
+  const leave = async (): Promise<void> => {
+    pane.press('Escape');
+    await pane.shows(/^\? Which task[\s\S]*⏎ select\s*$/m);
+    pane.press('Escape');
+  };
+  await open('users', 'approve');
+  await pane.shows(/\? Request file/);
+  answer(pane, 'nowhere.csr');
+  await take('a request that is not there', /does not exist/);
+  await leave();
+  await open('users', 'remove a user');
+  await take('which user', /\? User[\s\S]*⏎ select/);
+  await leave();
+  await open('members', 'add a member');
+  await pane.shows(/\? Server, as/);
+  answer(pane, 'admin@0.0.0.0');
+  await take('a member with a wrong address', /> 0\.0\.0\.0 /);
+  await leave();
+  await open('certificates', 'renew');
+  await take('what is renewed', /\? Certificates[\s\S]*⏎ select/);
+  await leave();
+  await open('backup', 'save a snapshot');
+  await take('where the backup goes', /\? File/);
+  await leave();
+  await open('users', 'add a user');
+  await pane.shows(/\? User name/);
+  for (const [wrong, said] of [
+    ['../x', /> "\.\.\/x" /],
+    ['ANN', /> "ANN" is already /],
+    ['root', /root exists in every cluster/],
+    ['x'.repeat(300), /a user name has at most 64 characters, this one has 300/],
+    ['$(id)', /> "\$\(id\)" /],
+  ] as const) {
+    answer(pane, wrong);
+    await pane.shows(said);
+  }
+  answer(pane, 'bob');
+  await take('the role', /\? Role[\s\S]*⏎ select/);
+  pane.press('Enter');
+  await pane.shows(/\? Run it\?/);
+  pane.press('Escape');
+  await pane.shows(/\? Role[\s\S]*⏎ select\s*$/);
+  pane.press('Enter');
+  await pane.shows(/\? Run it\?[^?]*$/);
+  answer(pane, 'n');
+  await take('another answer', /\? User name \(bob\)/);
+  pane.press('Enter');
+  await pane.shows(/\? Role[\s\S]*⏎ select\s*$/);
+  pane.press('Enter');
+  await take('review', /\? Run it\? \(Y\/n\)\s*$/);
+  t.false(existsSync(join(dir, 'users/bob')));
+  pane.press('Enter');
+  await choose(pane, 'What do you want', 'quit');
+  await take('the command', /ended with 0/);
+  end();
+  t.true(existsSync(join(dir, 'users/bob/bob.crt')));
+});
+
+test('an option that takes one value warns if it is given several', async (t) => {
+  const { stderr } = await runHere([
+    'init',
+    '--for',
+    'patroni',
+    '--for',
+    'postgres',
+    '--yes',
+    '--dir',
+    temporaryFolder(t),
+  ]);
+  t.regex(stderr, /--for takes one value; only the last one is used/);
+});

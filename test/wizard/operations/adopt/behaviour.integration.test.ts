@@ -1,0 +1,70 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { runHere } from '../../../support/quorate.js';
+import { adopted, handMade, test } from './adopted.js';
+
+test('an etcd with passwords and server TLS only is managed with the password of its adoption', async (t) => {
+  const { cluster, home, dir, said, run, handOut } = await adopted(t, { certificates: 'ignored', auth: 'password' });
+  t.regex(said, /certificates do not sign in here, so new users get passwords/);
+  t.regex(await run(0, 'status'), /: healthy/);
+  await run(0, 'access', 'plan');
+  await run(0, 'snapshot', 'save', join(home, 'backup.db'));
+  t.regex(await run(0, 'user', 'add', 'ann', '--role', 'app'), /verified at n0: the kit of ann works/);
+  const writes = await handOut('ann', '/app/a');
+  t.true(await writes());
+  await run(0, 'user', 'kit', 'ann');
+
+  t.deepEqual((await readdir(join(dir, 'users'))).sort(), ['ann', 'root']);
+  t.regex(await run(1, 'user', 'add', 'app', '--role', 'app'), /a kit would need their password/);
+  t.is(await cluster.etcdctl(['put', '/app/a', '1'], cluster.app), 'OK\n');
+
+  await run(0, 'user', 'add', 'bob', '--role', 'app');
+  const leakedWrites = await handOut('bob', '/app/a');
+  t.regex(await run(0, 'cert', 'revoke', 'bob', '--reason', 'key-compromise', '--yes'), /only passwords count/);
+  t.false(await leakedWrites());
+  t.notRegex(await run(0, 'status'), /revoked certificate/);
+
+  await cluster.etcdctl(['user', 'add', 'boss:changed']);
+  await cluster.etcdctl(['user', 'grant-role', 'boss', 'root']);
+  await runHere(['adopt', '--user', 'boss', '--dir', dir], 0, { QUORATE_PASSWORD: 'changed' });
+  t.regex(await readFile(join(dir, 'state.json'), 'utf8'), /"user": "boss"/);
+  await run(0, 'user', 'remove', 'ann', '--yes');
+  t.false(await writes());
+});
+
+test('without a CA key or any client certificate, such an etcd is still managed', async (t) => {
+  const { run } = await adopted(t, { certificates: 'ignored', auth: 'password', key: 'missing' });
+  t.regex(await run(0, 'status'), /: healthy/);
+  t.regex(await run(1, 'user', 'add', 'ann', '--role', 'app'), /needs the key of the cluster's CA/);
+  await run(0, 'user', 'grant', 'app', 'root');
+  await run(0, 'user', 'remove', 'app', '--yes');
+});
+
+test('an issuing CA is trusted without its root, and kits keep it', async (t) => {
+  const { cluster, home, run, handOut } = await handMade(t, { auth: 'certificate', ca: 'issuing' });
+  const connection = ['adopt', '--endpoints', cluster.endpoints.join(), '--ca-key', cluster.clientCa.key];
+  t.regex(await run(1, ...connection, '--cacert', cluster.serverCa), /lacks the root .*\nhint: append .*Company Root/);
+
+  const chain = [cluster.serverCa, join(cluster.pki, '../../vault/root/ca.crt')].map((path) => readFile(path));
+  await writeFile(join(home, 'chain.crt'), Buffer.concat(await Promise.all(chain)));
+  await runHere([...connection, '--cacert', join(home, 'chain.crt'), '--dir', join(home, 'dir')]);
+  await run(0, 'user', 'add', 'ann', '--role', 'app');
+  t.true(await (await handOut('ann', '/app/a'))());
+});
+
+test('of separate CAs, the one that members accept from clients is imported', async (t) => {
+  const { cluster, said, run, handOut } = await adopted(t, { auth: 'certificate', ca: 'separate' });
+  t.regex(said, /with the key of its clients' CA, "Hand-made CA"/);
+  const serverKey = join(cluster.pki, '../../vault/servers/ca.key');
+  t.regex(await run(1, 'cert', 'ca-import', cluster.serverCa, serverKey), /its certificates are rejected at n0/);
+  t.notRegex(await run(0, 'cert', 'ca-import', cluster.clientCa.certificate, cluster.clientCa.key), /warning/);
+  await run(0, 'apply');
+  await run(0, 'user', 'add', 'ann', '--role', 'app');
+  t.true(await (await handOut('ann', '/app/a'))());
+});
+
+test('a password is used where the certificate of the adoption names no user', async (t) => {
+  const { run } = await adopted(t, { auth: 'password', key: 'missing' });
+  t.regex(await run(0, 'status'), /: healthy/);
+  await run(0, 'user', 'remove', 'app', '--yes');
+});

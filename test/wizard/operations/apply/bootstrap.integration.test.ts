@@ -1,0 +1,171 @@
+import { readFileSync } from 'node:fs';
+import test from 'ava';
+import type { EtcdClient } from '#cluster';
+import { bootstrapUsersAndRoles } from '../../../../wizard/access/bootstrap.js';
+import { verifyAccess } from '../../../../wizard/access/verify.js';
+import { WizardError } from '../../../../wizard/errors/errors.js';
+import { checkApiServerUser } from '../../../../wizard/operations/apply/scoped/bootstrap.js';
+import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { connectAsRoot } from '../../../../wizard/client/client.js';
+import { judge } from '../../../support/required-tools.js';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+
+judge('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'etcd' });
+  const up = await cluster.run(['up', '-d']);
+  t.is(up.code, 0, up.stderr);
+  const done = async () => {
+    const { code, stdout, stderr } = await cluster.run(['bootstrap', '--json']);
+    t.is(code, 0, stderr);
+    return JSON.parse(stdout).done;
+  };
+  t.deepEqual(await done(), []);
+  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const client = await connectAsRoot(plan, cluster.dir);
+  t.teardown(() => client.close());
+  t.like(await client.auth.status(), { enabled: true });
+  await client.auth.userDelete('app');
+  await client.auth.roleDelete('writer');
+  t.deepEqual(await done(), [
+    'added role writer',
+    'granted role writer readwrite',
+    'added user app',
+    'granted user app role writer',
+  ]);
+});
+
+test('without etcd in PATH a plan for it is refused with what to install, and nothing is started', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'etcd' });
+  const { code, stderr } = await cluster.run(['up'], { PATH: '/nonexistent' });
+  t.is(code, 1);
+  t.regex(stderr, /^error: the plan says engine: etcd, but there is no etcd in PATH\nhint: install it/);
+  t.is(cluster.pid('m1'), undefined);
+});
+
+test("bootstrap of a cluster that does not run, or without root's kit, says what is missing", async (t) => {
+  const [cluster, planned] = await Promise.all([appliedCluster(t), plannedCluster(t)]);
+  const down = await cluster.run(['bootstrap']);
+  t.is(down.code, 1);
+  t.regex(down.stderr, /^error: demo is not running on this machine\nhint: quorate up --detach --dir /);
+  const bare = await planned.run(['bootstrap']);
+  t.is(bare.code, 1);
+  t.regex(bare.stderr, /^error: root's client kit can't be used: .*users\/root\/.*\nhint: quorate apply --dir /);
+});
+
+/** As the client, until it has changed so many things: then it is gone, as after a kill. */
+function killedAfter(client: EtcdClient, changes: number): EtcdClient {
+  let left = changes;
+  const auth = new Proxy(client.auth, {
+    get(target, name) {
+      const call = Reflect.get(target, name) as unknown;
+      if (typeof call !== 'function') return call;
+      return (...args: unknown[]): unknown => {
+        if (/Add$|Grant|^enable$/.test(String(name)) && left-- <= 0) throw new Killed();
+        return Reflect.apply(call, target, args);
+      };
+    },
+  });
+  return new Proxy(client, {
+    get: (target, name) => {
+      const own = name === 'auth' ? auth : (Reflect.get(target, name, target) as unknown);
+      return typeof own === 'function' ? own.bind(target) : own;
+    },
+  });
+}
+
+class Killed extends Error {}
+
+judge('etcd').test('bootstrap resumes after an interruption at any step, and enables auth last', async (t) => {
+  t.timeout(180_000);
+  const cluster = await appliedCluster(t, { engine: 'etcd' });
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const client = await connectAsRoot(plan, cluster.dir);
+  t.teardown(() => client.close());
+  await client.auth.disable();
+  for (const user of await client.auth.userList()) await client.auth.userDelete(user);
+  for (const role of await client.auth.roleList()) await client.auth.roleDelete(role);
+  const { signal } = new AbortController();
+  let kills = 0;
+  for (;;) {
+    // One step further each time: what was done before is not done again, apart from the three steps that enable auth.
+    const run = bootstrapUsersAndRoles(killedAfter(client, Math.max(1, kills - 7)), plan, cluster.dir, signal);
+    const ended = await run.then(
+      () => true,
+      (error: unknown) => {
+        if (!(error instanceof Killed)) throw error;
+        return false;
+      },
+    );
+    if (ended) break;
+    t.false((await client.auth.status()).enabled, 'auth is turned on last');
+    kills += 1;
+    t.true(kills < 50);
+  }
+  t.true(kills > 8, `${kills} kills`);
+  t.true((await client.auth.status()).enabled);
+  t.deepEqual(await client.auth.userList(), ['app', 'root']);
+});
+
+for (const engine of ['included', 'etcd'] as const)
+  judge('etcd').test(
+    `a role keeps separate read and write permissions on one range, and those granted outside the plan: ${engine}`,
+    async (t) => {
+      const cluster = await plannedCluster(t, { engine });
+      const both = '[{ access: read, prefix: /app/ }, { access: write, prefix: /app/ }, { access: read, key: /one }]';
+      cluster.writePlan((text) => text.replace('[{ access: readwrite, prefix: /app/ }]', both));
+      t.is((await cluster.run(['apply'])).code, 0);
+      t.is((await cluster.run(['up', '-d'])).code, 0);
+      const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+      const client = await connectAsRoot(plan, cluster.dir);
+      t.teardown(() => client.close());
+      const one = { access: 'readwrite', key: Buffer.from('/one') } as const;
+      await client.auth.roleGrantPermission('writer', one);
+      const granted = async () =>
+        (await client.auth.roleGet('writer')).map(({ access, key }) => `${access} ${Buffer.from(key)}`).sort();
+      const before = await granted();
+      for (let times = 0; times < 2; times += 1) {
+        const { code, stdout, stderr } = await cluster.run(['bootstrap', '--json']);
+        t.is(code, 0, stderr);
+        t.deepEqual(JSON.parse(stdout).done, [], 'nothing is left to do');
+        t.deepEqual(await granted(), before);
+      }
+      t.deepEqual(before, ['readwrite /app/', 'readwrite /one']);
+    },
+  );
+
+test('verification fails if a user lacks planned permissions or auth is disabled', async (t) => {
+  const cluster = await appliedCluster(t);
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const client = await connectAsRoot(plan, cluster.dir);
+  t.teardown(() => client.close());
+  const { signal } = new AbortController();
+  const seen = () => verifyAccess(client, plan, cluster.dir, signal);
+  t.deepEqual(await seen(), [
+    'verified: requests without a certificate are rejected, as are unauthorized requests by app',
+  ]);
+  await client.auth.userAdd('mallory', undefined);
+  t.regex((await seen())[1] ?? '', /users that are not in the plan: mallory/);
+  await client.auth.userRevokeRole('app', 'writer');
+  await t.throwsAsync(seen(), {
+    instanceOf: WizardError,
+    code: 'unverified',
+    message: /is missing permissions that the plan grants to user app/,
+  });
+  await client.auth.userGrantRole('app', 'writer');
+  await client.auth.disable();
+  await t.throwsAsync(seen(), { code: 'unverified', message: /auth is disabled again/ });
+});
+
+test('auth is not enabled while the Kubernetes API server has no user', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'included' });
+  cluster.writePlan((text) => text.replace('name: demo', 'name: demo, run: static-pod'));
+  t.is((await cluster.run(['apply'])).code, 0);
+  const context = { signal: new AbortController().signal };
+  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const client = { auth: { status: async () => ({ enabled: false }) } } as unknown as EtcdClient;
+  await t.throwsAsync(checkApiServerUser(client, plan, context), { message: /reject the Kubernetes API server/ });
+  const users = [...plan.access.users, { name: 'kube-apiserver-etcd-client', roles: ['root'], password: false }];
+  await t.notThrowsAsync(checkApiServerUser(client, { ...plan, access: { ...plan.access, users } }, context));
+});

@@ -1,0 +1,40 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import test from 'ava';
+import type { DoctorFinding } from '../../../../wizard/doctor/finding.js';
+import { freePorts } from '../../../support/ports.js';
+import { plannedCluster } from '../../../support/local-cluster.js';
+
+test('edits that are not applied yet are described once, and not as faults', async (t) => {
+  t.timeout(180_000);
+  const cluster = await plannedCluster(t);
+  const print = async (...words: string[]): Promise<string> => {
+    const { stdout, stderr } = await cluster.run(words);
+    return stdout + stderr;
+  };
+  t.regex(await print('apply', '--live', '--yes'), /new client kits to hand out, in .*users: app\n/);
+  t.regex(await print('plan'), /no difference from the running cluster/);
+
+  cluster.writePlan((text) => text.replace('name: demo', 'name: prod'));
+  t.regex(await print('plan', '--live'), /^prod\n +! cluster\.name .*\nhint: set it back to demo.*\n$/);
+
+  cluster.writePlan((text) => text.replace('name: prod', 'name: demo').replace('/app/', '/app/a/'));
+  const narrowed = await print('apply', '--live', '--yes');
+  t.regex(narrowed, /readwrite prefix \/app\/a\/ instead of readwrite prefix \/app\/\n/);
+  t.notRegex(narrowed, /granted|hand out/);
+
+  const [clientPort, peerPort] = await freePorts(2);
+  const entry = `{ name: m2, host: 127.0.0.1, clientPort: ${clientPort}, peerPort: ${peerPort} }`;
+  cluster.writePlan((text) => text.replace('members:', `members:\n  - ${entry}`));
+  const { found }: { found: DoctorFinding[] } = JSON.parse((await cluster.run(['doctor', '--json'])).stdout);
+  t.true(found.some(({ code, where }) => code === 'members-differ' && where === 'm2'));
+  t.deepEqual(
+    found.filter(({ severity }) => severity === 'error'),
+    [],
+  );
+
+  const otherProgram = createServer((socket) => socket.destroy()).listen(peerPort, '127.0.0.1');
+  t.teardown(() => void otherProgram.close());
+  await once(otherProgram, 'listening');
+  t.regex(await print('plan', '--live'), new RegExp(`^error: .*${peerPort}`, 'm'));
+});

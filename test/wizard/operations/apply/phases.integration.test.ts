@@ -1,0 +1,97 @@
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import test from 'ava';
+import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.js';
+import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.js';
+import { noPassphrases } from '../../../../wizard/workspace/authority.js';
+import { silentReporter } from '../../../../wizard/workspace/session.js';
+import { reopenWorkspace } from '../../../../wizard/workspace.js';
+import { judge } from '../../../support/required-tools.js';
+import { etcdctlOf } from '../members/etcdctl.js';
+import { eventually, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
+
+const withEtcdctl = judge('etcdctl');
+
+const asRoot = (cluster: TestCluster, ...words: string[]): Promise<string> =>
+  etcdctlOf(cluster)(cluster.members[0]?.clientPort, ...words);
+
+withEtcdctl.test('apply takes a permission away even while a member is unavailable', async (t) => {
+  t.timeout(120_000);
+  const cluster = await plannedCluster(t, { count: 3 });
+  t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
+  const pid = cluster.pid('m3') ?? Number.NaN;
+  process.kill(pid, 'SIGTERM');
+  await eventually('m3 has exited', () => (isAlive(pid) ? undefined : true));
+  rmSync(cluster.at('data/m3'), { recursive: true });
+
+  cluster.writePlan((text) => text.replace('readwrite', 'read'));
+  const { code, stderr } = await cluster.run(['apply', '--live', '--yes']);
+  t.is(code, 1);
+  t.regex(stderr, /member m3 is unavailable/);
+  t.regex(await asRoot(cluster, 'role', 'get', 'writer'), /KV Write:\n$/);
+});
+
+withEtcdctl.test('apply fails if the cluster differs again when it is compared at the end', async (t) => {
+  t.timeout(120_000);
+  const cluster = await plannedCluster(t);
+  const kit = (name: string): string => cluster.at(`users/root/${name}`);
+  const flags = [`--cacert=${kit('ca.crt')}`, `--cert=${kit('root.crt')}`, `--key=${kit('root.key')}`];
+  const progress = (text: string): void => {
+    const endpoint = `--endpoints=https://127.0.0.1:${cluster.members[0]?.clientPort}`;
+    if (text === 'verifying') execFileSync('etcdctl', [endpoint, ...flags, 'user', 'revoke-role', 'app', 'writer']);
+  };
+  t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
+  cluster.writePlan((text) => text.replace('readwrite', 'read'));
+  const workspace = await reopenWorkspace({
+    dir: cluster.dir,
+    signal: new AbortController().signal,
+    now: () => new Date(),
+    passphrases: noPassphrases,
+    confirm: async () => true,
+    report: silentReporter,
+    say: silentReporter.say,
+    progress,
+  });
+  await t.throwsAsync(applyChanges(workspace, await planApply(workspace)), {
+    code: 'unverified',
+    message: 'these changes have not taken effect: user app',
+  });
+});
+
+withEtcdctl.test('apply keeps a removed user who was given a certificate again', async (t) => {
+  t.timeout(120_000);
+  const cluster = await plannedCluster(t);
+  t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
+  t.like(await cluster.run(['user', 'remove', 'app', '--yes']), { code: 0 });
+  t.like(await cluster.run(['cert', 'issue', 'client', 'app']), { code: 0 });
+  await asRoot(cluster, 'user', 'add', 'app', '--no-password');
+
+  cluster.writePlan((text) => text.replace('readwrite', 'read'));
+  t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
+  t.is(await asRoot(cluster, 'user', 'list'), 'app\nroot\n');
+});
+
+test('members with one cluster ID are separate clusters if they do not list each other', (t) => {
+  const member = (id: bigint, listed: readonly bigint[]) => ({
+    member: { name: `m${id}` },
+    status: { header: { clusterId: 7n, memberId: id } },
+    list: listed.map((each) => ({ id: each })),
+  });
+  const check = (...serving: readonly object[]): void => rejectSplitCluster({ serving } as LiveMembers);
+  t.notThrows(() => check(member(1n, [1n, 2n]), member(2n, [1n, 2n])));
+  t.throws(() => check(member(1n, [1n]), member(2n, [1n, 2n])), { message: /that of m1 lacks m2$/ });
+});
+
+test('plan and apply --yes name a portal that does not run yet, and keep their exit codes', async (t) => {
+  t.timeout(120_000);
+  const cluster = await plannedCluster(t);
+  t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
+  cluster.writePlan((text) => `${text}portal: { host: localhost, port: 18443 }\n`);
+  for (const words of [['apply', '--yes'], ['plan']]) {
+    const { code, stderr } = await cluster.run(words);
+    t.is(code, 0);
+    t.regex(stderr, /not in effect yet: portal/);
+  }
+  const { stderr } = await cluster.run(['apply', '--live', '--etcd', '3.6.17']);
+  t.regex(stderr, /--etcd, .* have no effect.*hint: quorate apply --live --yes --etcd 3\.6\.17/s);
+});

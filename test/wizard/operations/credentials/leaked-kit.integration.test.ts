@@ -1,0 +1,87 @@
+// table.long.test.ts has all commands and credentials.
+
+import { readFileSync, renameSync, rmSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { judge } from '../../../support/required-tools.js';
+import { main } from '../../../support/quorate.js';
+import { openPane } from '../../../support/tmux.js';
+import { portalHere } from '../../portal/here.js';
+import { done } from '../../portal/kits.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
+import { TestClients } from './clients.js';
+import { checkCell, startTimeErrorMs } from './table.js';
+
+judge('etcdctl').test('a password, its watches and a waiting request end with their kit', async (t) => {
+  t.timeout(240_000);
+  const here = await portalHere(t, { requests: { roles: ['root'] } });
+  const setting = { ...here, t, clients: new TestClients(t, here.cluster) };
+  await checkCell(setting, 'included', 'a compromised key', 'kit');
+  await checkCell(setting, 'included', 'apply', 'kit');
+  await checkCell(setting, 'included', 'device revoke', 'invited');
+});
+
+judge('etcd', 'etcdctl', 'tmux').test(
+  "a terminal offers to close etcd's connections, and scripts are warned",
+  async (t) => {
+    t.timeout(240_000);
+    const here = await portalHere(t, {}, { engine: 'etcd' });
+    const { cluster } = here;
+    const clients = new TestClients(t, cluster);
+    const writes = clients.connection(clients.bystander);
+    await checkCell({ ...here, t, clients: new TestClients(t, cluster) }, 'etcd', 'a compromised key', 'kit');
+    t.true(await writes());
+    await delay(startTimeErrorMs);
+    const pane = openPane(t, `${process.execPath} ${main} cert revoke app --dir ${cluster.dir}`);
+    await pane.shows(/Revoke this certificate\?/);
+    pane.type('y');
+    pane.press('Enter');
+    await pane.shows(/restart the members now/);
+    t.true(await writes());
+    pane.press('Enter');
+    await pane.shows(/closed all connections.*ended with 0/s, 120_000);
+    t.false(await writes());
+  },
+);
+
+judge('etcdctl').test('a leaked password is replaced once, also if the cluster is down at first', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  const clients = new TestClients(t, cluster);
+  const presentPassword = () =>
+    clients.newConnections(clients.bystander, {
+      username: 'pat',
+      password: readFileSync(cluster.at('users/pat/pat.password'), 'utf8').trim(),
+    });
+  const revoke = () => done(t, cluster, 'cert', 'revoke', 'pat', '--reason', 'key-compromise', '--yes');
+  await done(t, cluster, 'up', '-d');
+  await done(t, cluster, 'user', 'add', 'pat', '--role', 'writer', '--password');
+  const leaked = presentPassword();
+  await done(t, cluster, 'down');
+  t.regex(await revoke(), /the store still has the old password of pat.*still works for pat:\n {2}password/s);
+  await done(t, cluster, 'up', '-d');
+  t.false(await leaked());
+  t.regex(await revoke(), /replaced the password of pat/);
+  const replacement = presentPassword();
+  t.regex(await revoke(), /nothing to do\nverified at m1: the revoked certificate of pat is rejected\n$/);
+  t.true(await replacement());
+});
+
+judge('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  const clients = new TestClients(t, cluster);
+  await done(t, cluster, 'up', '-d');
+  const losses = {
+    moved: () => renameSync(cluster.at('users/moved'), cluster.at('sent')),
+    deleted: () => rmSync(cluster.at('users/deleted/deleted.password')),
+  };
+  for (const [username, lose] of Object.entries(losses)) {
+    await done(t, cluster, 'user', 'add', username, '--role', 'writer', '--password');
+    const password = readFileSync(cluster.at(`users/${username}/${username}.password`), 'utf8').trim();
+    const leaked = clients.newConnections(clients.bystander, { username, password });
+    t.true(await leaked());
+    lose();
+    await done(t, cluster, 'cert', 'revoke', username, '--reason', 'key-compromise', '--yes');
+    t.false(await leaked());
+  }
+});

@@ -1,0 +1,42 @@
+import { judge } from '../../../support/required-tools.js';
+import { portalHere } from '../../portal/here.js';
+import { done } from '../../portal/kits.js';
+import { runningProvider } from '../../portal/provider.js';
+import { tokenIssuer } from '../../portal/token-issuer.js';
+import { TestClients } from './clients.js';
+import { jobUser, type Setting } from './holders.js';
+import { checkCell, type HolderKind, rows } from './table.js';
+
+for (const engine of ['included', 'etcd'] as const)
+  for (const title of Object.keys(rows) as (keyof typeof rows)[])
+    judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
+      `${engine}: after ${title}, only what it names works`,
+      async (t) => {
+        t.timeout(600_000);
+        const { directory, signIn } = await runningProvider(t, false);
+        const { issuer, caFile, sign } = await tokenIssuer(t);
+        const settings = {
+          requests: { roles: ['root'] },
+          signIn: { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS },
+        };
+        const here = await portalHere(t, settings, { engine });
+        await signIn.start(`${here.url}/sign-in/callback`);
+        const setting: Setting = {
+          ...here,
+          t,
+          clients: new TestClients(t, here.cluster),
+          addAccount: (name) => directory.set(name, { groups: ['dev'] }),
+          signJobToken: sign,
+        };
+        if ('job' in rows[title].stillWorks) {
+          here.cluster.writePlan((text) =>
+            text.replace('users: [', `$&{ name: ${jobUser}, roles: [writer], key: portal }, `),
+          );
+          const job = { user: jobUser, issuer, caFile, audience: 'demo', claims: { repository: 'example/shop' } };
+          await here.configure({ ...settings, jobs: [job] });
+          await done(t, here.cluster, 'access', 'apply');
+        }
+        for (const kind of Object.keys(rows[title].stillWorks))
+          await checkCell(setting, engine, title, kind as HolderKind);
+      },
+    );

@@ -1,0 +1,45 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import test from 'ava';
+import * as z from 'zod';
+import { planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
+import { defaultEtcdVersion } from '../../../../wizard/engine/etcd-versions.js';
+import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
+import type { HostFacts } from '../../../../wizard/runtime/hosts/facts.js';
+import type { HostContext } from '../../../../wizard/runtime/hosts/host.js';
+import { createReleaseResolver } from '../../../../wizard/runtime/hosts/inspection.js';
+import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { StateSection } from '../../../../wizard/workspace/state.js';
+import { temporaryFolder } from '../../../support/certificates.js';
+
+const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd' } };
+const emptyHost: Partial<HostFacts> = { architecture: 'x86_64', data: [] };
+
+const downloads = test.macro(async (t, hosts: object, version: string) => {
+  const mirror = createServer((_, response) => response.writeHead(404).end());
+  await once(mirror.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => mirror.close().closeAllConnections());
+  const dir = await temporaryFolder(t);
+  process.env.QUORATE_ETCD_MIRROR = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
+  process.env.XDG_CACHE_HOME = dir;
+  await new StateSection('hosts', z.unknown()).write(dir, hosts);
+  const layout = runtimeFor(plan).layout.hostLayout();
+  const context: Partial<HostContext> = { dir, layout, signal: AbortSignal.timeout(60_000), progress: () => {} };
+  await t.throwsAsync(createReleaseResolver(context as HostContext, [])(emptyHost as HostFacts), {
+    message: (text) => text.includes(`/v${version}/`),
+  });
+});
+
+const record = { certificates: '', settings: '', suffix: '', release: '3.5.21' };
+
+test.serial('an empty host of a new cluster gets the default etcd', downloads, {}, defaultEtcdVersion);
+test.serial('an empty host gets the recorded etcd of its cluster', downloads, { m1: record }, '3.5.21');
+test.serial('a cluster from before versions were recorded stays on etcd 3.5', downloads, { m1: 'digest' }, '3.5.33');
+
+test('a new plan for pods names the image of the default etcd', (t) => {
+  for (const run of ['static-pod', 'statefulset']) {
+    const { image } = planFromAnswers({ cluster: 'demo', engine: 'etcd', run }).plan.cluster;
+    t.true(image?.endsWith(`:v${defaultEtcdVersion}`), run);
+  }
+});

@@ -1,0 +1,47 @@
+import test from 'ava';
+import { testKit } from '../../../../wizard/access/try-kit.js';
+import { asCancelled } from '../../../../wizard/errors/errors.js';
+import { chooseBackup } from '../../../../wizard/operations/recovery/backup.js';
+import { withRootClient } from '../../../../wizard/client/client.js';
+import { requestHealth, tlsHandshake } from '../../../../wizard/client/handshake.js';
+import { checkQuorumWithout, findLeader } from '../../../../wizard/client/membership.js';
+import { noPassphrases } from '../../../../wizard/workspace/authority.js';
+import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
+import { silentReporter } from '../../../../wizard/workspace/session.js';
+import { openWorkspace } from '../../../../wizard/workspace.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
+
+test('a check that is cancelled reports no problem of the cluster, a kit or a backup', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
+  const [dir, backup] = [cluster.dir, cluster.at('backup.db')];
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  t.is((await cluster.run(['snapshot', 'save', backup])).code, 0);
+  const plan = await previewPlanEdit(dir, (text) => text);
+  const signal = AbortSignal.abort();
+  const session = { dir, signal, now: () => new Date(), passphrases: noPassphrases };
+  const workspace = openWorkspace(
+    { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
+    plan,
+  );
+
+  await withRootClient(plan, dir, async (client) => {
+    const members = await client.memberList();
+    const endpoints = plan.members.map(({ host, clientPort }) => ({ host, port: clientPort }));
+    const checks: Record<string, () => Promise<unknown>> = {
+      quorum: () =>
+        Promise.all(members.map((each) => checkQuorumWithout(client, members, each, { signal, startCommand: 'up' }))),
+      leader: () => findLeader(client, signal),
+      handshake: () => Promise.all(endpoints.map((endpoint) => tlsHandshake({ endpoint, signal }))),
+      health: () => Promise.all(endpoints.map((endpoint) => requestHealth({ endpoint, signal }))),
+      kit: () => testKit(client, 'root', signal),
+      backup: () => chooseBackup(workspace, backup, undefined),
+    };
+    const outcomes: Record<string, unknown> = {};
+    for (const [name, check] of Object.entries(checks))
+      outcomes[name] = await check().then(
+        () => 'returned a result',
+        (error: unknown) => (asCancelled(error) as { code?: string }).code,
+      );
+    t.deepEqual(outcomes, Object.fromEntries(Object.keys(checks).map((name) => [name, 'cancelled'])));
+  });
+});

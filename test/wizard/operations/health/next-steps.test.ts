@@ -1,0 +1,91 @@
+import test from 'ava';
+import { suggestTasks } from '../../../../wizard/interview/questions/unfinished.js';
+import type { ClusterHealth, Health } from '../../../../wizard/operations/health/health.js';
+import { findProblems } from '../../../../wizard/operations/health/problems.js';
+import type { MemberReport } from '../../../../wizard/operations/health/report.js';
+import { samplePlan } from '../../../support/plans.js';
+
+// States of clusters on servers, which problem-cases.ts can't cause.
+
+function clusterWith(change: Partial<MemberReport> = {}): ClusterHealth {
+  const member: MemberReport = { name: 'm1', endpoint: '', pid: undefined, state: 'leader', ...change };
+  return {
+    report: {
+      cluster: 'demo',
+      engine: 'etcd',
+      healthy: member.state === 'leader',
+      members: [member],
+      certificates: [],
+    },
+    access: { unknown: 'no response' },
+    openConnections: [],
+    servesKubernetesWithoutAuth: false,
+    unfinishedRecovery: undefined,
+  };
+}
+
+const settled: Health = {
+  plan: samplePlan('etcd', 'systemd', 1),
+  dir: '/srv/quorate',
+  cluster: clusterWith(),
+  files: { steps: [], move: undefined, startedBeforeMove: false },
+  edits: { changes: [], added: [], live: { serving: [], list: undefined } },
+  inventory: [],
+  services: {},
+  isDeployed: true,
+  pendingOnHosts: [],
+  outdatedControlPlane: [],
+  missingUsers: [],
+  rotation: { stage: 'none', replacesKeys: false },
+  overdueTasks: [],
+  lastBackup: undefined,
+  lastLocalBackup: undefined,
+  fingerprint: undefined,
+  outdated: undefined,
+  examination: [],
+};
+
+const down = clusterWith({ state: 'unreachable' });
+const open = clusterWith({ authEnabled: false });
+const pendingOnHosts = [{ member: 'm1', scope: 'settings' }] as const;
+
+const states: Record<string, readonly [state: Partial<Health>, codes: string[], tasks: string[]]> = {
+  'a healthy cluster': [{}, [], []],
+  'a cluster that is not installed': [{ cluster: down, isDeployed: false }, ['not-deployed'], ['install the cluster']],
+  'a failed member and unscheduled renewal': [
+    { cluster: down, services: { renewal: { scheduled: false } } },
+    ['unreachable', 'renewal-unscheduled'],
+    ['repair the cluster', 'schedule renewal'],
+  ],
+  'an alarm': [{ cluster: clusterWith({ alarms: ['NOSPACE'] }) }, ['alarm-raised'], ['repair the cluster']],
+  'pending settings during a CA rotation': [
+    { pendingOnHosts, rotation: { stage: 'both-trusted', replacesKeys: false } },
+    ['host-outdated', 'rotation-unfinished'],
+    ['apply the plan', 'continue the CA rotation'],
+  ],
+  'an interrupted recovery': [
+    { cluster: { ...open, unfinishedRecovery: 'a restore was interrupted' } },
+    ['auth-off', 'recovery-unfinished'],
+    ['repair the cluster', 'enable auth'],
+  ],
+  'Kubernetes without auth': [{ cluster: { ...open, servesKubernetesWithoutAuth: true } }, ['auth-off'], []],
+  'an outdated copy of DIR': [
+    { pendingOnHosts, missingUsers: ['ann'], outdated: { what: 'outdated', hint: 'fetch the newest copy' } },
+    ['dir-outdated', 'host-outdated', 'users-unplanned'],
+    [],
+  ],
+};
+
+for (const [title, [state, codes, tasks]] of Object.entries(states))
+  test(`for ${title}, the menu offers: ${tasks.join(', ') || 'no repair'}`, (t) => {
+    const health = { ...settled, ...state };
+    const problems = findProblems(health, new Date());
+    t.deepEqual(
+      problems.map(({ code }) => code),
+      codes,
+    );
+    t.deepEqual(
+      suggestTasks(problems, health.rotation.stage).map(({ label }) => label),
+      tasks,
+    );
+  });

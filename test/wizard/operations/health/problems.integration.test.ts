@@ -1,0 +1,56 @@
+import { rmSync } from 'node:fs';
+import test from 'ava';
+import { findDisagreement, type MemberView } from '../../../../wizard/operations/health/agreement.js';
+import type { StatusReport } from '../../../../wizard/operations/health/report.js';
+import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { judge } from '../../../support/required-tools.js';
+import { start } from '../../../support/quorate.js';
+import { appliedCluster, eventually } from '../../../support/local-cluster.js';
+import { checkProblemCases } from './problem-cases.js';
+import { checkReports, planOf } from './reports.js';
+
+judge('etcdctl').test('every report shows each problem until it is fixed: the included store', (t) =>
+  checkProblemCases(t, 'included'),
+);
+
+test('members that form separate clusters are not healthy in any report', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t, { count: 2 });
+  const plan = planOf(cluster);
+  for (const member of plan.members) {
+    const alone = runtimeFor({ ...plan, members: [member] }).layout.settings(member, cluster.dir);
+    const server = start(['serve'], '', alone);
+    t.teardown(async () => {
+      server.kill('SIGKILL');
+      await server.ended;
+    });
+  }
+  await eventually('both are leaders', async () => {
+    const { members }: StatusReport = JSON.parse((await cluster.run(['status', '--json'])).stdout);
+    return members.every(({ state }) => state === 'leader') || undefined;
+  });
+  await checkReports(t, cluster, {
+    code: 'members-diverged',
+    text: /m1: its cluster ID is \w+, but other members have another/,
+    next: 'recover',
+    task: 'repair the cluster',
+    healthy: false,
+    exitCodes: { status: 1, doctor: 1 },
+  });
+});
+
+test('doctor --fix replaces a missing certificate', async (t) => {
+  const cluster = await appliedCluster(t);
+  rmSync(cluster.at('members/m1/etc/quorate/peer.crt'));
+  t.is((await cluster.run(['doctor'])).code, 1);
+  t.is((await cluster.run(['doctor', '--fix'])).code, 0);
+});
+
+test('members disagree about the member list or auth only if both have reported it', (t) => {
+  const one: MemberView = { name: 'm1', memberIds: 'a, b', authEnabled: false };
+  const beside = (other: Partial<MemberView>): string => findDisagreement(one, [one, { ...one, ...other }]) ?? '';
+  t.is(beside({}), '');
+  t.is(beside({ memberIds: undefined, authEnabled: undefined }), '');
+  t.regex(beside({ memberIds: 'a, b, c' }), /another list/);
+  t.regex(beside({ authEnabled: true }), /auth disabled/);
+});

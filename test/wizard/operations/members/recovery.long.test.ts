@@ -1,0 +1,67 @@
+import { rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import test from 'ava';
+import which from 'which';
+import { temporaryFolder } from '../../../support/certificates.js';
+import { judge } from '../../../support/required-tools.js';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+
+async function votersOf(cluster: TestCluster): Promise<string[]> {
+  const { stdout } = await cluster.run(['member', 'list', '--json']);
+  const { members } = JSON.parse(stdout) as { members: { name: string; learner: boolean }[] };
+  return members.flatMap(({ name, learner }) => (learner ? [] : [name])).sort();
+}
+
+const recovers = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
+  t.timeout(240_000);
+  const cluster = await appliedCluster(t, { engine, count: 3 });
+  const lose = async (...names: string[]): Promise<void> => {
+    t.is((await cluster.run(['down'])).code, 0);
+    for (const name of names) rmSync(cluster.at(`data/${name}`), { recursive: true });
+  };
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  await rootClient(t, cluster).put('/kept', 'yes');
+
+  await lose('m2');
+  const replaced = await cluster.run(['member', 'replace', 'm2', '--yes']);
+  t.is(replaced.code, 0, replaced.stderr);
+  t.regex(replaced.stderr, /^started m1, m3$/m);
+
+  await lose('m2', 'm3');
+  const asked = await cluster.run(['member', 'replace', 'm2', '--yes']);
+  t.is(asked.code, 2);
+  t.regex(
+    asked.stderr,
+    /these are left: m1\n {2}m1: revision \d+, log entry \d+ of term \d+\n {2}m2: .*\n {2}m3: [\s\S]*writes that had not reached m1[\s\S]*\nerror: .*\nhint: quorate member replace m2 --yes --force-new-cluster --dir \S+;/m,
+  );
+  const begun = await cluster.run(['member', 'replace', 'm2', '--yes', '--force-new-cluster']);
+  t.is(begun.code, 0, begun.stderr);
+  t.deepEqual(await votersOf(cluster), ['m1', 'm2', 'm3']);
+  t.is(Buffer.from((await rootClient(t, cluster).get('/kept'))?.value ?? []).toString(), 'yes');
+};
+
+test(
+  'a stopped cluster replaces a member, and goes on after a majority is lost: the included store',
+  recovers('included'),
+);
+judge('etcd').test('a stopped cluster replaces a member, and goes on after a majority is lost: etcd', recovers('etcd'));
+
+// The database of etcd 3.5.16 keeps a promoted member as a learner.
+judge('etcd-3.5').test('members that joined in one recovery count as voters in the next', async (t) => {
+  t.timeout(240_000);
+  const [cluster, bin] = [await appliedCluster(t, { engine: 'etcd', count: 2 }), await temporaryFolder(t)];
+  symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
+  const run = (...args: string[]) => cluster.run(args, { PATH: `${bin}:${process.env.PATH}` });
+  await run('up', '-d');
+  for (const [lost, survivor] of [
+    ['m2', 'm1'],
+    ['m2', 'm1'],
+    ['m1', 'm2'],
+  ]) {
+    await run('down');
+    rmSync(cluster.at(`data/${lost}`), { recursive: true });
+    t.regex((await run('recover', '--dry-run')).stderr, new RegExp(`had not reached ${survivor}`));
+    t.is((await run('recover', '--yes')).code, 0);
+  }
+});

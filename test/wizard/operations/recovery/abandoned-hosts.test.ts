@@ -1,0 +1,61 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import test, { type ExecutionContext } from 'ava';
+import { revokeMemberKeys } from '../../../../wizard/operations/recovery/plan-changes.js';
+import { recordAbandonedHosts } from '../../../../wizard/workspace/abandoned-hosts.js';
+import { noPassphrases } from '../../../../wizard/workspace/authority.js';
+import { memberFolder } from '../../../../wizard/workspace/layout.js';
+import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
+import { silentReporter } from '../../../../wizard/workspace/session.js';
+import { openWorkspace } from '../../../../wizard/workspace.js';
+import { startEtcd } from '../../../support/etcd.js';
+import { judge } from '../../../support/required-tools.js';
+import { runHere } from '../../../support/quorate.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+
+/** Replaces the keys of m2 as a recovery does. `before` has the member on its old host, and `after` on another. */
+async function abandonHost(t: ExecutionContext) {
+  const { cluster, done } = await prepared(t, { count: 2 });
+  const { dir } = cluster;
+  const now = (): Date => new Date();
+  const session = { dir, now, signal: new AbortController().signal, passphrases: noPassphrases };
+  const open = async (host: string) =>
+    openWorkspace(
+      { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
+      await previewPlanEdit(dir, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
+    );
+  const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];
+  const { serialNumber } = new X509Certificate(readFileSync(cluster.at(`${memberFolder('m2')}/peer.crt`)));
+
+  const spared = await revokeMemberKeys(before, ['m2'], ['m2']);
+  t.deepEqual(
+    spared.map(({ serial }) => serial),
+    [serialNumber.toLowerCase()],
+  );
+  await recordAbandonedHosts(dir, before.plan.members.slice(1), spared, now());
+  await done('apply --yes');
+  return { cluster, done, before, after, spared, serialNumber };
+}
+
+test('removing the successor of an abandoned host spares the old peer certificate', async (t) => {
+  const { cluster, done, serialNumber } = await abandonHost(t);
+  await done('up --detach');
+  const { stdout, stderr } = await cluster.run(['member', 'remove', 'm2', '--yes', '--json']);
+  const { revoked } = JSON.parse(stdout);
+  t.false(revoked.includes(serialNumber.toLowerCase()));
+  t.is(revoked.length, 2);
+  t.regex(stderr, /on the abandoned hosts of m2 stay valid/);
+});
+
+test('a repeated recovery spares the peer certificate of an abandoned host, until the host is used again', async (t) => {
+  const { before, after, spared } = await abandonHost(t);
+  for (const attempt of ['second', 'third']) t.deepEqual(await revokeMemberKeys(after, ['m2'], []), spared, attempt);
+  t.deepEqual(await revokeMemberKeys(before, ['m2'], []), []);
+});
+
+judge('etcd').test('status fails if the members have different leaders', async (t) => {
+  const [one, other] = await Promise.all([startEtcd(t), startEtcd(t)]);
+  const { code, stdout } = await runHere(['status', '--endpoints', `${one.endpoint},${other.endpoint}`]);
+  t.is(code, 1);
+  t.regex(stdout, /not healthy.*separate clusters/s);
+});

@@ -1,0 +1,74 @@
+// test/wizard/operations/upkeep/backup-choice.test.ts has the decisions.
+
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { dayMs } from '#pki';
+import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.js';
+import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
+import { authorityKeyId } from '../../../../wizard/workspace/cluster-authorities.js';
+import { recordRestoredCluster } from '../../../../wizard/workspace/restore-history.js';
+import { judge } from '../../../support/required-tools.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+
+const start = Date.now() - 30 * dayMs;
+const day = (number: number): Date => new Date(start + number * dayMs);
+const nameOn = (number: number): string => snapshotName('demo', day(number));
+
+judge('etcd').test('recover chooses a backup by its contents, and says which ones it passed over', async (t) => {
+  const [folder, unstamped] = [temporaryFolder(t), temporaryFolder(t)];
+  const backUp = async (cluster: TestCluster, number: number): Promise<void> => {
+    const client = rootClient(t, cluster);
+    const backups = { folder, createsFolder: false, keep: 14, everyHours: 24, recipients: [] };
+    const site = {
+      dir: temporaryFolder(t),
+      cluster: 'demo',
+      authority: authorityKeyId(readFileSync(cluster.at('pki/ca.crt'))),
+      backups,
+      signal: AbortSignal.timeout(60_000),
+      now: () => day(number),
+      did: t.log,
+    };
+    await backUpOnHost(site, client, await client.status(String(client.endpoints[0])), 0);
+  };
+  const [old, restored] = [await prepared(t, { engine: 'etcd' }), await prepared(t, {})];
+  await old.done('up -d');
+  await old.done(`snapshot save ${join(unstamped, nameOn(3))}`);
+  await old.done('kv put /app/a first');
+  await old.done(`snapshot save ${join(unstamped, nameOn(1))}`);
+  const ambiguous = await old.run(`recover --yes --backup ${unstamped}`);
+  t.is(ambiguous.code, 1);
+  t.regex(
+    ambiguous.stderr,
+    new RegExp(`may have older data\nhint: .*${nameOn(3)} --dir \\S+; otherwise: .*${nameOn(1)}`),
+  );
+  await recordRestoredCluster(old.cluster.dir, '1', day(2));
+  const explained = await old.run(`recover --dry-run --backup ${unstamped}`);
+  t.is(explained.code, 2, explained.stderr);
+  t.true((explained.stdout + explained.stderr).includes(nameOn(3)));
+
+  await backUp(old.cluster, 1);
+  await restored.done(`snapshot restore ${join(folder, nameOn(1))}`);
+  await restored.done('up -d');
+  await backUp(restored.cluster, 2);
+  await restored.done('kv put /app/a wanted');
+  await backUp(restored.cluster, 3);
+  // What a member saves that has been isolated since day 2.
+  copyFileSync(join(folder, nameOn(2)), join(folder, nameOn(4)));
+  for (let count = 0; count < 5; count += 1) await old.done('kv put /app/a obsolete');
+  await backUp(old.cluster, 5);
+  writeFileSync(join(folder, nameOn(0)), 'damaged');
+  t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 6);
+
+  const output = await restored.done(`recover --yes --backup ${folder}`);
+  t.regex(output, new RegExp(`passed over ${nameOn(5)} .*a restore has replaced`));
+  t.regex(output, new RegExp(`passed over ${nameOn(4)} .*cut off`));
+  t.regex(output, new RegExp(`not compared: .*${nameOn(0)}`));
+  t.is(await restored.done('kv get /app/a'), '/app/a\nwanted\n');
+
+  writeFileSync(join(folder, nameOn(6)), 'damaged');
+  const damaged = await restored.run(`recover --yes --backup ${folder}`);
+  t.is(damaged.code, 1);
+  t.regex(damaged.stderr, /hint: move it out of the folder/);
+});

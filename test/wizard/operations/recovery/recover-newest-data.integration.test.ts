@@ -1,0 +1,156 @@
+// `quorate recover` never discards the newest data without being told to.
+
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { memberSchema } from '../../../../wizard/plan/schema.js';
+import { stopMember, stopMembers } from '../../../../wizard/runtime/local/member-process.js';
+import { rebuildStateSection } from '../../../../wizard/workspace/rebuild-record.js';
+import { judge } from '../../../support/required-tools.js';
+import { freePorts } from '../../../support/ports.js';
+import { inKit } from '../../../support/shell.js';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+
+const storedValue = async ({ at }: TestCluster, key: string): Promise<string> =>
+  (await inKit(at('users/root'), 'root', `etcdctl get --command-timeout=30s --print-value-only ${key}`)).stdout.trim();
+
+function loseData({ at }: TestCluster, ...names: readonly string[]): void {
+  for (const name of names) rmSync(at(`data/${name}`), { recursive: true });
+}
+
+async function killRecovery(cluster: TestCluster, after: string): Promise<void> {
+  const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url);
+  const { stderr } = await cluster.run(['recover', '--yes'], {
+    NODE_OPTIONS: `--import=${killHook}`,
+    KILL_AFTER: after,
+  });
+  if (!stderr.trimEnd().split('\n').at(-1)?.includes(after)) throw new Error(`the recovery was not killed: ${stderr}`);
+}
+
+/** What 0.2.0 recorded while it rebuilt the cluster from m1. */
+const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
+  survivor: 'm1',
+  joining: members.slice(1).map((member) => memberSchema.parse({ ...member, host: '127.0.0.1' })),
+  unreachable: [],
+  stage,
+});
+
+for (const engine of ['included', 'etcd'] as const) {
+  const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
+
+  test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
+    t.timeout(240_000);
+    const { cluster, run, done } = await prepared(t, { engine, count: 3 });
+    await done('up -d');
+    await done(`snapshot save ${cluster.at('start.db')}`);
+    await done('down');
+    loseData(cluster, 'm2', 'm3');
+    await killRecovery(cluster, 'created a new cluster');
+    t.regex(
+      (await run('status')).stderr,
+      /m2: .* not in the cluster\n.*m3: .* not in the cluster\n(warning: .*\n)*hint: quorate recover/,
+    );
+    await done(`snapshot restore ${cluster.at('start.db')} --yes`);
+
+    for (const others of ['running', 'stopped']) {
+      // A restore with 0.2.0 left the record behind.
+      await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'start'));
+      await stopMember(cluster.dir, 'm1');
+      await done(`kv put /app/a ${others}`);
+      if (others === 'stopped') await done('down');
+      t.notRegex(await done('recover --yes'), /unfinished|new cluster/);
+      t.is(await storedValue(cluster, '/app/a'), others);
+      t.is(await rebuildStateSection.read(cluster.dir), undefined);
+    }
+  });
+}
+
+judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
+  t.timeout(240_000);
+  const { cluster, run, done } = await prepared(t, { count: 2 });
+  await done('up -d');
+  await done(`snapshot save ${cluster.at('start.db')}`);
+  await done('member remove m2 --yes');
+  await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'add'));
+  await done('down');
+  rmSync(cluster.at('data'), { recursive: true });
+  await done(`snapshot restore ${cluster.at('start.db')}`);
+  t.regex((await run('status')).stderr, /has taken m2 out of the plan\nhint: quorate recover/);
+  // A later interruption leaves a member in the plan without its files.
+  rmSync(cluster.at('members/m1'), { recursive: true });
+  await done('recover --yes');
+  t.regex((await inKit(cluster.at('users/root'), 'root', 'etcdctl member list')).stdout, /started, m2, .*false/);
+  t.notRegex(await done('status'), /interrupted/);
+});
+
+judge('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
+  t.timeout(240_000);
+  const { cluster, done } = await prepared(t, { count: 4 });
+  await done('up -d');
+  await stopMember(cluster.dir, 'm1');
+  await done('kv put /app/a late');
+  await done('down');
+  loseData(cluster, 'm3', 'm4');
+  t.regex(await done('recover --yes --drop m3 m4'), /created a new cluster from the data of m2/);
+  t.is(await storedValue(cluster, '/app/a'), 'late');
+});
+
+judge('etcdctl').test(
+  'a member that has more writes than the majority is not replaced without a decision',
+  async (t) => {
+    t.timeout(240_000);
+    const { cluster, run, done } = await prepared(t, { count: 3 });
+    const client = rootClient(t, cluster, cluster.members.slice(2));
+    await done('up -d');
+    await done('down');
+    cpSync(cluster.at('data'), cluster.at('earlier'), { recursive: true });
+    await done('up -d');
+    for (const value of ['first', 'acknowledged']) await client.put('/app/a', value);
+    await done('down');
+    cpSync(cluster.at('data/m3/store'), cluster.at('ahead'), { recursive: true });
+    // The disks are rolled back. The new log grows longer than the lost one, but has fewer writes.
+    rmSync(cluster.at('data'), { recursive: true });
+    cpSync(cluster.at('earlier'), cluster.at('data'), { recursive: true });
+    await done('up -d');
+    await done('kv put /app/a other');
+    for (let entry = 0; entry < 10; entry += 1) await done('kv del /app/absent');
+    await done('down');
+    cpSync(cluster.at('ahead'), cluster.at('data/m3/store'), { recursive: true });
+
+    const { code, stderr } = await run('recover --yes');
+    t.is(code, 1, stderr);
+    const [, hinted = ''] =
+      /the data of m3 differs, and has more writes.*\nhint: to keep the data of m3 \(revision \d+\) and discard that of m1, m2: quorate (.*?);/.exec(
+        stderr,
+      ) ?? [];
+    t.regex(hinted, /^recover --replace m1 m2 --dir /, stderr);
+    await done(`${hinted} --yes`);
+    t.is(await storedValue(cluster, '/app/a'), 'acknowledged');
+  },
+);
+
+judge('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
+  t.timeout(240_000);
+  const { cluster, run, done } = await prepared(t, { count: 3 });
+  await done('up -d');
+  await rootClient(t, cluster, cluster.members.slice(0, 1)).put('/app/a', 'kept');
+  await stopMembers(cluster.dir, ['m2', 'm3']);
+  loseData(cluster, 'm2', 'm3');
+  const [taken, clientPort, peerPort] = await freePorts(3);
+  const server = createServer().listen(taken, '127.0.0.1');
+  t.teardown(() => server.close());
+  const [pid, plan] = [cluster.pid('m1'), readFileSync(cluster.at('quorate.yaml'), 'utf8')];
+  t.regex((await run(`recover --yes --replace m2=127.0.0.1:${taken},${peerPort}`)).stderr, /^error: .*is in use/m);
+  t.deepEqual([cluster.pid('m1'), readFileSync(cluster.at('quorate.yaml'), 'utf8')], [pid, plan]);
+
+  await killRecovery(cluster, 'created a new cluster');
+  await done('down');
+  const line = `recover --yes --replace m2=127.0.0.1:${clientPort},${peerPort} --drop m3`;
+  await done(line);
+  t.regex(await done(line), /needs no recovery/);
+  t.regex((await run(`recover --replace m1=127.0.0.1:${clientPort}`)).stderr, /is the address of m2/);
+  const { stdout } = await inKit(cluster.at('users/root'), 'root', 'etcdctl member list');
+  t.deepEqual(stdout.match(/(?<=started, )m\d/g)?.sort(), ['m1', 'm2']);
+  t.true(stdout.includes(`:${clientPort}, false`), stdout);
+  t.is(await storedValue(cluster, '/app/a'), 'kept');
+});

@@ -1,0 +1,137 @@
+// test/servers/recover.long.test.ts has the losses of hosts.
+
+import { randomBytes } from 'node:crypto';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import test from 'ava';
+import { dayMs } from '#pki';
+import { judge } from '../../../support/required-tools.js';
+import { inKit } from '../../../support/shell.js';
+import { rootClient } from '../../../support/local-cluster.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+
+for (const engine of ['included', 'etcd'] as const) {
+  const check = (engine === 'etcd' ? judge('etcd') : judge()).test;
+
+  check(`a full store is reported, and recover makes it accept writes again: ${engine}`, async (t) => {
+    const { cluster, run, done } = await prepared(t, { engine });
+    cluster.writePlan((text) => text.replace('name: demo,', 'name: demo, settings: { quota-backend-bytes: 8000000 },'));
+    await done('apply');
+    await done('up -d');
+    const client = rootClient(t, cluster);
+    const fill = async (): Promise<void> => {
+      for (let count = 0; count < 200; count += 1) await client.put('/app/large', randomBytes(500_000));
+    };
+    await client.put('/app/kept', 'value');
+    await t.throwsAsync(fill, { code: 'no-space' });
+
+    const status = await run('status');
+    t.is(status.code, 1);
+    t.regex(status.stderr, /alarm NOSPACE: .*\nhint: quorate recover/);
+    await done('down');
+    t.regex(await done('up -d'), /demo is running: started m1\nwarning: alarm NOSPACE: .*\nhint: quorate recover/);
+    t.regex((await run('upkeep')).stderr, /the store is full.*\nhint: quorate recover/);
+    for (const line of ['defrag', 'apply --live --yes'])
+      t.regex(await done(line), /alarm NOSPACE: .*\nhint: quorate recover/);
+    t.is((await run('recover --dry-run')).code, 2);
+    t.regex((await run('recover')).stderr, /what may be lost: the history of keys[\s\S]*--yes confirms it/);
+    t.is((await run('status')).code, 1);
+
+    const [, saved] = /saved a snapshot: (.*)/.exec(await done('recover --yes')) ?? [];
+    await done(`snapshot status ${saved}`);
+    await done('kv put /app/new value');
+    t.is(await done('kv get /app/kept'), '/app/kept\nvalue\n');
+    t.regex(await done('recover'), /needs no recovery/);
+
+    await done('kv put /app/new second');
+    t.is((await run('compact 999999 --yes')).code, 2);
+    t.is((await run('compact')).code, 2);
+    const { revision } = JSON.parse((await run('compact --yes --json')).stdout);
+    t.regex((await run(`kv get /app/new --rev ${revision - 1}`)).stderr, /compacted/);
+    t.regex(await done('defrag'), /^https:\S+ +[\d.]+ MB freed\n$/);
+    t.is((await done('logs m1 --lines 3')).split('\n').length, 4);
+
+    // Above its quota, but no write has raised the alarm yet.
+    for (let count = 0; count < 40; count += 1) await client.put('/app/large', randomBytes(100_000));
+    await done('down');
+    cluster.writePlan((text) => text.replace('8000000', '3000000'));
+    await done('apply');
+    t.regex(await done('recover --yes'), /has reached its quota.*accepts writes/s);
+  });
+
+  check(`a diverged member is replaced, and a lost majority is rebuilt from the survivor: ${engine}`, async (t) => {
+    t.timeout(240_000);
+    const { cluster, run, done } = await prepared(t, { engine, count: 3 });
+    // Two clusters with the same ids and the same number of writes, but different values.
+    await done('up -d');
+    await done(`snapshot save ${cluster.at('start.db')}`);
+    for (const value of ['wrong', 'right']) {
+      await done('down');
+      if (value === 'right') cpSync(cluster.at('data/m3'), cluster.at('wrong'), { recursive: true });
+      rmSync(cluster.at('data'), { recursive: true });
+      await done(`snapshot restore ${cluster.at('start.db')}`);
+      await done('up -d');
+      await done(`kv put /app/a ${value}`);
+    }
+    await done('down');
+    const store = engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb';
+    cpSync(cluster.at(`wrong/${store}`), cluster.at(`data/m3/${store}`));
+
+    const said = await done('recover --yes');
+    t.regex(said, /do not serve: m1, m2, m3[\s\S]*the data of m3 differs[\s\S]*m3 has joined/);
+    t.notRegex((await run('doctor')).stdout, /different hashes/);
+
+    await done('kv put /app/b last');
+    await done('down');
+    for (const name of ['m1', 'm3']) rmSync(cluster.at(`data/${name}`), { recursive: true });
+    t.regex(await done('recover --yes'), /these are left: m2[\s\S]*saved the data of m2/);
+    await done('status');
+    t.is(await done('kv get /app/ --prefix --as app'), '/app/a\nright\n/app/b\nlast\n');
+  });
+}
+
+judge('etcdctl').test('recover refuses a bad backup without touching the data, and restores a good one', async (t) => {
+  const { cluster, run, done } = await prepared(t, {});
+  await done('up -d');
+  await done('kv put /app/a old');
+  await done('upkeep');
+  await done('kv put /app/a new');
+  const [name = ''] = readdirSync(cluster.at('backups'));
+  const good = readFileSync(cluster.at(`backups/${name}`));
+  const tampered = Buffer.from(good);
+  tampered.write('bad', good.indexOf('old'));
+  for (const [file, content, expected] of [
+    ['cut.db', good.subarray(0, good.length / 2), /cut\.db/],
+    ['no-checksum.db', good.subarray(0, -32), /truncated.*\nhint: .*snapshot restore \S+ --skip-hash-check/],
+    ['packed.db.gz', gzipSync(good), /is compressed\nhint: unpack it first: gzip -dc/],
+    ['tampered.db', tampered, /SHA-256|checksum/],
+    [name.replace('demo', 'other'), good, /a cluster other than demo/],
+    [`${name}.age`, good, /add --identity/],
+  ] as const) {
+    writeFileSync(cluster.at(file), content);
+    const { code, stderr } = await run(`recover --yes --backup ${cluster.at(file)}`);
+    t.not(code, 0, file);
+    t.regex(stderr, expected);
+  }
+  for (const line of ['--replace m9', '--drop m1', '--replace m1 m1', `--backup ${cluster.at('none')}`])
+    t.not((await run(`recover --yes ${line}`)).code, 0, line);
+  t.is(await done('kv get /app/a'), '/app/a\nnew\n');
+
+  const unconfirmed = async () => (await run(`recover --backup ${cluster.at('backups')}`)).stderr;
+  t.regex(await unconfirmed(), /the data of m1 \(revision \d+\) is newer than the backup.*--yes confirms it/s);
+
+  await done('user remove app --yes');
+  await done('down');
+  t.regex(await unconfirmed(), /the data of m1 may be newer than the backup.*without --backup.*--yes confirms it/s);
+  rmSync(cluster.at('data'), { recursive: true });
+  t.notRegex(await unconfirmed(), /newer than the backup/);
+  t.regex(await done('recover --yes'), /no member has usable data[\s\S]*all writes since that backup/);
+  t.is(await done('kv get /app/a'), '/app/a\nold\n');
+  t.is((await inKit(cluster.at('users/root'), 'root', 'etcdctl user list')).stdout, 'root\n');
+});
+
+test('recover renews expired certificates, and starts the members', async (t) => {
+  const { done } = await prepared(t, { now: new Date(Date.now() - 400 * dayMs) });
+  t.regex(await done('recover --yes'), /certificates have expired: root, m1\/server, m1\/peer[\s\S]*started m1/);
+  await done('kv put /app/a 1 --as app');
+});

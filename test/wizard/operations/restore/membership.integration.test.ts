@@ -1,0 +1,109 @@
+import { writeFileSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
+import test from 'ava';
+import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
+import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { releasedMain } from '../../../support/released.js';
+import { judge } from '../../../support/required-tools.js';
+import { freePort } from '../../../support/ports.js';
+import { type Ended, quorate } from '../../../support/quorate.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { discardData, engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+
+const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${await freePort()}`;
+
+for (const engine of engines)
+  judge('etcd', 'etcdctl').test(`restored members restart after the membership has changed: ${engine}`, async (t) => {
+    t.timeout(240_000);
+    const cluster = await appliedCluster(t, { engine });
+    const run = (...words: string[]) => succeed(t, cluster.run(words));
+    const app = etcdctlAs(cluster, 'app');
+    const snapshot = cluster.at('../saved.db');
+    const restart = async (): Promise<void> => {
+      await run('down');
+      t.regex(await run('up', '-d'), /is healthy/);
+      t.is(await app('get', '/app/a'), '/app/a\n1\n');
+    };
+    const restore = async (): Promise<void> => {
+      await discardData(t, cluster);
+      await run('snapshot', 'restore', snapshot);
+      await run('up', '-d');
+    };
+    await run('up', '-d');
+    await app('put', '/app/a', '1');
+    await run('snapshot', 'save', snapshot);
+    await restore();
+    await run('member', 'add', 'm2', await address(), '--yes');
+    await restart();
+    // The second time, the plan has a member that joined later.
+    await restore();
+    await run('member', 'remove', 'm2', '--yes');
+    await restart();
+  });
+
+test('a restored member that has lost its data exits and names the remedy', async (t) => {
+  t.timeout(240_000);
+  const cluster = await appliedCluster(t, { count: 2 });
+  const run = (...words: string[]) => succeed(t, cluster.run(words));
+  const snapshot = cluster.at('../saved.db');
+  await run('up', '-d');
+  await run('snapshot', 'save', snapshot);
+  await discardData(t, cluster);
+  await run('snapshot', 'restore', snapshot);
+  await run('up', '-d');
+  await stopMember(cluster.dir, 'm1');
+  await rm(cluster.at('data/m1'), { recursive: true });
+  // As systemd starts it, without the checks of `up`.
+  const { code, stderr } = await serveFirst(cluster);
+  t.is(code, 1);
+  t.regex(stderr, /^error: the data of m1 is lost: .*\nhint: .*quorate member replace m1/m);
+});
+
+async function serveFirst(cluster: TestCluster, environment: NodeJS.ProcessEnv = {}): Promise<Ended> {
+  const { plan } = parsePlanText(await readFile(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  const [settings] = plan.members.map((member) => runtimeFor(plan).layout.settings(member, cluster.dir));
+  return quorate(['serve'], '', { ...settings, ...environment });
+}
+
+/** Starts m1 with another cluster token, and returns its error. */
+const serveForeign = async (cluster: TestCluster): Promise<string> =>
+  (await serveFirst(cluster, { ETCD_INITIAL_CLUSTER_TOKEN: 'other' })).stderr;
+
+judge('etcdctl').test(
+  'data that 0.1.0 restored starts after a member was added, but not in another cluster',
+  async (t) => {
+    t.timeout(240_000);
+    const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('0.1.0')]);
+    const run = (...words: string[]) => succeed(t, cluster.run(words));
+    const released = (...words: string[]) => succeed(t, quorate([...words, '--dir', cluster.dir], '', {}, main));
+    const app = etcdctlAs(cluster, 'app');
+    await released('up', '-d');
+    await app('put', '/app/a', '1');
+    await released('snapshot', 'save', cluster.at('../saved.db'));
+    await discardData(t, cluster);
+    await released('snapshot', 'restore', cluster.at('../saved.db'));
+    await released('up', '-d');
+    await released('member', 'add', 'm2', await address(), '--yes');
+    await released('down');
+
+    t.regex(await serveForeign(cluster), /contains the data of another cluster/);
+    t.regex(await run('up', '-d'), /is healthy: started m1, m2/);
+    t.is(await app('get', '/app/a'), '/app/a\n1\n');
+
+    // From now on it also starts at another address, where no member has the URL that its id was derived from.
+    await run('member', 'remove', 'm2', '--yes');
+    const peerPort = await freePort();
+    cluster.writePlan((plan) => plan.replace(/peerPort: \d+/, `peerPort: ${peerPort}`));
+    await run('apply');
+    await run('up', '-d');
+    await run('down');
+    t.regex(await serveForeign(cluster), /contains the data of another cluster/);
+    await run('up', '-d');
+    t.is(await app('get', '/app/a'), '/app/a\n1\n');
+
+    await run('down');
+    writeFileSync(cluster.at('data/m1/cluster-token.json'), '{');
+    t.regex((await cluster.run(['up', '-d'])).stderr, /cluster-token\.json is unreadable/);
+  },
+);

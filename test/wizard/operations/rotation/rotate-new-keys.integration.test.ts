@@ -1,0 +1,131 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'ava';
+import { judge } from '../../../support/required-tools.js';
+import { freePort } from '../../../support/ports.js';
+import { appliedCluster, eventually, isAlive, type TestCluster } from '../../../support/local-cluster.js';
+import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
+
+const tools = judge('etcd', 'etcdctl', 'openssl');
+const rotateCa = ['cert', 'rotate-ca'];
+
+/** The contents of all keys and passwords in use, by path. */
+function secretsIn(dir: string): ReadonlyMap<string, string> {
+  const paths = readdirSync(dir, { recursive: true, encoding: 'utf8' });
+  const secrets = paths.filter((path) => /\.(key|password)$/.test(path) && !path.startsWith('retired'));
+  return new Map(secrets.map((path) => [path, readFileSync(join(dir, path), 'utf8')]));
+}
+
+/** The paths in DIR whose secret is also in the copy. */
+function sharedSecrets({ dir }: TestCluster, copy: string): readonly string[] {
+  const leaked = new Set(secretsIn(copy).values());
+  return [...secretsIn(dir)].filter(([, secret]) => leaked.has(secret)).map(([path]) => path);
+}
+
+/** A certificate for root that openssl signs with a CA key of the copy. @param issuer path without extension */
+function signedWith(issuer: string, ca: string): KitCopy {
+  const [key, cert] = [`${issuer}-root.pem`, `${issuer}-root.crt`];
+  const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', key];
+  const extensions = ['-addext', 'basicConstraints=CA:FALSE', '-addext', 'extendedKeyUsage=clientAuth'];
+  const signer = ['-CA', `${issuer}.crt`, '-CAkey', `${issuer}.key`];
+  execFileSync('openssl', ['req', '-x509', ...newKey, '-subj', '/CN=root', ...extensions, ...signer, '-out', cert], {
+    stdio: 'pipe',
+  });
+  return { ca, cert, key };
+}
+
+/** The kit with an intermediate certificate appended. */
+function withChain(kit: KitCopy, intermediate: string): KitCopy {
+  const cert = `${kit.cert}.chain`;
+  writeFileSync(cert, readFileSync(kit.cert, 'utf8') + readFileSync(intermediate, 'utf8'));
+  return { ...kit, cert };
+}
+
+for (const [engine, when] of [
+  ['included', 'before'],
+  ['etcd', 'before'],
+  ['included', 'during'],
+  ['etcd', 'during'],
+] as const)
+  tools.serial(`after --new-keys nothing works from a copy of DIR made ${when} the rotation: ${engine}`, async (t) => {
+    t.timeout(240_000);
+    const cluster = await appliedCluster(t, { engine });
+    const port = await freePort();
+    const withPassword = (text: string): string =>
+      text.replace('roles: [writer] }', 'roles: [writer], password: true }');
+    cluster.writePlan((text) => `${withPassword(text)}portal: { host: localhost, port: ${port} }\n`);
+    await exits(t, cluster, 0, 'apply');
+    await exits(t, cluster, 0, 'up', '-d');
+    await exits(t, cluster, 0, 'kubeadm');
+    await exits(t, cluster, 0, 'cert', 'issue', 'metrics-client', 'scraper');
+    const earlierKits = [copyKit(cluster, 'app')];
+    if (when === 'during') {
+      await exits(t, cluster, 2, ...rotateCa);
+      earlierKits.push(copyKit(cluster, 'app'));
+    }
+    const leak = copyOut(cluster, '.');
+    const ca = cluster.at('users/root/ca.crt');
+    const byCa = signedWith(join(leak, 'pki/ca'), ca);
+    const byPortal = signedWith(join(leak, 'portal/clients-ca'), ca);
+    const viaPortal = (): KitCopy => withChain(byPortal, cluster.at('portal/clients-ca.crt'));
+    const passwordIn = (dir: string) => ({
+      ETCDCTL_USER: `app:${readFileSync(join(dir, 'users/app/app.password'), 'utf8').trim()}`,
+    });
+    const fromLeak = (kit: KitCopy): Promise<boolean[]> =>
+      Promise.all([
+        canWrite(cluster, byCa),
+        canWrite(cluster, viaPortal()),
+        canWrite(cluster, { ...kitIn(join(leak, 'users/root'), 'root'), ca }),
+        canWrite(cluster, kit, passwordIn(leak)),
+      ]);
+    t.deepEqual(await fromLeak(copyKit(cluster, 'app')), [true, true, true, true]);
+
+    const first = await exits(t, cluster, 2, ...rotateCa, '--new-keys', '--json');
+    t.deepEqual(JSON.parse(first.stdout), { stage: 'leaves-replaced', newKeys: true, over: false });
+    const [app, password] = [copyKit(cluster, 'app'), passwordIn(cluster.dir)];
+    for (const kit of [...earlierKits, app]) t.true(await canWrite(cluster, kit), kit.cert);
+    await exits(t, cluster, 2, ...rotateCa, '--new-keys');
+    await exits(t, cluster, 0, ...rotateCa, '--finish');
+
+    t.deepEqual(sharedSecrets(cluster, leak), []);
+    t.true(await canWrite(cluster, app, password));
+    t.deepEqual(await fromLeak(app), [false, false, false, false]);
+    await exits(t, cluster, 0, 'cert', 'verify', '--live', '--strict');
+    t.deepEqual(
+      readdirSync(cluster.dir).filter((name) => name.startsWith('pki')),
+      ['pki'],
+    );
+  });
+
+test('--new-keys is remembered after an interruption, and replaces a new CA that was not in use yet', async (t) => {
+  t.timeout(240_000);
+  const cluster = await appliedCluster(t, { count: 3 });
+  await exits(t, cluster, 0, 'up', '-d');
+  const pid = cluster.pid('m3');
+  if (pid === undefined) return t.fail('m3 is not running');
+  process.kill(pid, 'SIGKILL');
+  await eventually('m3 has exited', () => (isAlive(pid) ? undefined : true));
+  await exits(t, cluster, 1, ...rotateCa);
+  const leak = copyOut(cluster, '.');
+  await exits(t, cluster, 1, ...rotateCa, '--new-keys');
+  await exits(t, cluster, 0, 'up', '-d');
+  await exits(t, cluster, 2, ...rotateCa);
+  await exits(t, cluster, 0, ...rotateCa, '--finish');
+  t.deepEqual(sharedSecrets(cluster, leak), []);
+});
+
+tools.serial('passwords that were replaced while the cluster was stopped are set when it starts', async (t) => {
+  const cluster = await appliedCluster(t);
+  cluster.writePlan((text) => text.replace('roles: [writer] }', 'roles: [writer], password: true }'));
+  await exits(t, cluster, 0, 'apply');
+  await exits(t, cluster, 0, 'up', '-d');
+  await exits(t, cluster, 0, 'down');
+  const login = () => ({ ETCDCTL_USER: `app:${readFileSync(cluster.at('users/app/app.password'), 'utf8').trim()}` });
+  const leaked = login();
+  await exits(t, cluster, 2, ...rotateCa, '--new-keys');
+  await exits(t, cluster, 0, ...rotateCa, '--finish');
+  await exits(t, cluster, 0, 'up', '-d');
+  const app = copyKit(cluster, 'app');
+  t.deepEqual([await canWrite(cluster, app, login()), await canWrite(cluster, app, leaked)], [true, false]);
+});

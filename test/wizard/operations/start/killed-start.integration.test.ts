@@ -1,0 +1,26 @@
+import test from 'ava';
+import { findProcessesByEnv } from '../../../../wizard/workspace/process-identity.js';
+import { quorate } from '../../../support/quorate.js';
+import { appliedCluster, isAlive } from '../../../support/local-cluster.js';
+
+const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url).href;
+const maxSideEffects = 12;
+
+test('a member is found again if up is killed right after starting it', async (t) => {
+  t.timeout(180_000);
+  const cluster = await appliedCluster(t);
+  const processes = () => findProcessesByEnv('ETCD_DATA_DIR', [cluster.at('data/m1')]);
+  // The first side effect at which the kill leaves a process is the one that records its pid.
+  for (let killAt = 1; killAt <= maxSideEffects && (await processes()).length === 0; killAt += 1) {
+    const environment = { NODE_OPTIONS: `--import ${killHook}`, KILL_AT: String(killAt) };
+    t.is((await quorate(['up', '--detach', '--dir', cluster.dir], '', environment)).code, null);
+  }
+  const [pid = 0] = await processes();
+  t.is(cluster.pid('m1'), undefined);
+
+  const up = await cluster.run(['up', '--detach']);
+  t.is(up.code, 0, up.stderr);
+  t.deepEqual(await processes(), [pid]);
+  t.regex((await cluster.run(['down'])).stderr, /stopped m1/);
+  t.false(isAlive(pid));
+});

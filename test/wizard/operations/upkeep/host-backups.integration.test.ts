@@ -1,0 +1,128 @@
+// The hosts' upkeep, run for local members. test/servers/lost-host.long.test.ts has booted hosts.
+
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { collectEndpointStatus } from '../../../../wizard/operations/health/collect.js';
+import { readInstallation } from '../../../../wizard/operations/upkeep/on-host/installation.js';
+import { runHostUpkeep } from '../../../../wizard/operations/upkeep/on-host/upkeep.js';
+import type { HostUpkeepSettings } from '../../../../wizard/runtime/host-upkeep.js';
+import { backupStampKey } from '../../../../wizard/client/backup-stamp.js';
+import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+
+const backupsIn = (folder: string): string[] => readdirSync(folder).filter((name) => name.endsWith('.db'));
+
+async function hostOf(t: ExecutionContext, { at }: TestCluster, name: string, folder: string, command?: string) {
+  const stateFolder = temporaryFolder(t);
+  const settings: HostUpkeepSettings = {
+    version: 1,
+    backups: { folder, createsFolder: true, keep: 14, everyHours: 24, recipients: [], ...(command && { command }) },
+    keepHistory: true,
+    dirCopy: join(stateFolder, 'dir.copy'),
+    stateFolder,
+    metricsFile: 'quorate-test.prom',
+  };
+  const found = (await readInstallation(at(`members/${name}/etc/quorate`))) ?? t.fail(`${name} has no settings`);
+  const client = {
+    ca: at('users/root/ca.crt'),
+    certificate: at('users/root/root.crt'),
+    key: at('users/root/root.key'),
+  };
+  const installation = { ...found, client, upkeep: settings };
+  const runUpkeep = (hoursLater = 0): Promise<boolean> =>
+    runHostUpkeep({
+      installation,
+      settings,
+      signal: AbortSignal.timeout(60_000),
+      now: () => new Date(Date.now() + hoursLater * 3_600_000),
+      did: () => {},
+      failed: (error) => t.log(error),
+    });
+  return { name, folder, installation, runUpkeep };
+}
+
+test('every host saves a backup, one uploads it, and status counts only those of hosts that are up', async (t) => {
+  const { cluster, done } = await prepared(t, { count: 3 });
+  await done('up -d');
+  const uploads = join(temporaryFolder(t), 'uploads');
+  const hosts = await Promise.all(
+    cluster.members.map(({ name }) => hostOf(t, cluster, name, temporaryFolder(t), `echo {name} >>${uploads}`)),
+  );
+  for (const [hoursLater, count] of [
+    [0, 1],
+    [2, 1],
+    [24, 2],
+  ] as const) {
+    for (const host of hosts) await host.runUpkeep(hoursLater);
+    t.deepEqual(
+      hosts.map(({ folder }) => backupsIn(folder).length),
+      [count, count, count],
+    );
+    t.is(readFileSync(uploads, 'utf8').trim().split('\n').length, count);
+  }
+
+  const client = rootClient(t, cluster);
+  const { installation } = hosts[0] ?? t.fail();
+  const { command: _, ...backups } = installation.upkeep.backups;
+  const withoutCommand = { ...installation, upkeep: { ...installation.upkeep, backups } };
+  process.kill(Number(cluster.pid('m3')), 'SIGKILL');
+  const upkeep = await eventually('m3 is down', async () => {
+    const { members, hostUpkeep } = await collectEndpointStatus(
+      client,
+      withoutCommand,
+      new Date(),
+      AbortSignal.timeout(30_000),
+    );
+    return members.some(({ state }) => state === 'unreachable') ? hostUpkeep : undefined;
+  });
+  const outcomes = Object.fromEntries(upkeep.backups.map(({ member, outcome }) => [member, outcome]));
+  t.deepEqual(outcomes, { m1: 'confirmed', m2: 'confirmed', m3: 'unverified' });
+  const onFirst = upkeep.backups.find(({ member }) => member === 'm1');
+  t.is(onFirst?.path, join(backups.folder, backupsIn(backups.folder).sort().at(-1) ?? ''));
+});
+
+test("a backup of a removed cluster with the same name is marked and never chosen, unlike the cluster's own", async (t) => {
+  const [removed, own] = [await prepared(t, {}), await prepared(t, {})];
+  const folder = own.cluster.at('backups');
+  mkdirSync(folder);
+  for (const each of [removed, own]) await each.done('up -d');
+  await removed.done('kv put /app/a foreign');
+  await (await hostOf(t, removed.cluster, 'm1', folder)).runUpkeep(-1);
+  const [foreign = ''] = backupsIn(folder);
+  t.true((await own.done('snapshot list')).includes(`${foreign} (other cluster)`));
+  for (const line of [
+    `recover --yes --backup ${folder}`,
+    `recover --yes --backup ${foreign}`,
+    `snapshot restore ${foreign} --prefix /app/ --yes`,
+  ]) {
+    const { code, stderr } = await own.run(line);
+    t.is(code, 1, line);
+    t.regex(stderr, /is a backup of another cluster named demo/);
+  }
+
+  await own.done('kv put /app/a own');
+  await (await hostOf(t, own.cluster, 'm1', folder)).runUpkeep(-2);
+  await own.run('cert rotate-ca --yes');
+  await own.done('cert rotate-ca --finish --yes');
+  rmSync(own.cluster.at('retired'), { recursive: true });
+  await own.done('kv del /app/a');
+  const recovery = await own.done(`recover --yes --backup ${folder}`);
+  t.regex(recovery, new RegExp(`passed over ${foreign}: it is from another cluster`));
+  t.regex(recovery, /restart the clients that watch or cache keys/);
+  t.is(await own.done('kv get /app/a'), '/app/a\nown\n');
+
+  const oldStamp = JSON.stringify({ clusterId: '1', since: 1, at: 1 });
+  await rootClient(t, own.cluster).put(backupStampKey('demo'), oldStamp);
+  const old = join(temporaryFolder(t), snapshotName('demo', new Date()));
+  await own.done(`snapshot save ${old}`);
+  const preview = await own.run(`recover --dry-run --backup ${old}`);
+  t.is(preview.code, 2, preview.stderr);
+  t.regex(preview.stderr, /not verified that .* is a backup of this cluster/);
+
+  t.regex(await own.done(`snapshot restore ${foreign} --yes`), /warning: .* another cluster named demo/);
+  t.is(await own.done('kv get /app/a'), '/app/a\nforeign\n');
+  t.notRegex(await own.done('snapshot list'), /other cluster/, 'it now continues that data');
+});

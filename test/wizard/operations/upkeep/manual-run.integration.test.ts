@@ -1,0 +1,22 @@
+import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.js';
+import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
+import { judge } from '../../../support/required-tools.js';
+import { main } from '../../../support/quorate.js';
+import { openPane } from '../../../support/tmux.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+
+judge('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
+  t.timeout(120_000);
+  const { cluster, done } = await prepared(t, {});
+  const { dir } = cluster;
+  const plan = await previewPlanEdit(dir, (text) => text);
+  const gapAfterManualRun = async () => {
+    await openPane(t, `'${process.execPath}' '${main}' --dir '${dir}' upkeep`).shows(/ended with 0/);
+    return findRenewalGap(plan, { dir, signal: new AbortController().signal });
+  };
+  await done('up -d');
+  t.deepEqual(await gapAfterManualRun(), { what: 'renewal is not scheduled' });
+  // As cron does.
+  await done('upkeep');
+  t.is(await gapAfterManualRun(), undefined);
+});

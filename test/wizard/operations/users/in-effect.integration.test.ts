@@ -1,0 +1,75 @@
+import { userInfo } from 'node:os';
+import { judge } from '../../../support/required-tools.js';
+import { done, fails, jsonOf } from '../../portal/kits.js';
+import { discardData, etcdctlAs } from '../../../support/filled-clusters.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
+
+const { test } = judge('etcdctl');
+
+test('user list shows the roles that are held, and marks those that differ from the grants', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  await done(t, cluster, 'up', '--detach');
+  const root = etcdctlAs(cluster, 'root');
+  await done(t, cluster, 'user', 'add', 'bob', '--role', 'writer');
+  await done(t, cluster, 'user', 'grant', 'app', 'root', '--until', '2099-01-31');
+  cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
+  await root('user', 'grant-role', 'bob', 'root');
+  await root('user', 'revoke-role', 'bob', 'writer');
+  await root('user', 'add', 'other', '--no-password');
+  const { stdout } = await cluster.run(['user', 'list']);
+  t.regex(stdout, /^app +writer, root \(until 2020-01-31, overdue\) +here/m);
+  t.regex(stdout, /^bob +writer \(pending\), root \(direct\) +here/m);
+  t.regex(stdout, /^other +- +unknown/m);
+  t.like(await jsonOf(t, cluster, 'user', 'show', 'bob'), {
+    roles: ['root'],
+    owner: 'plan',
+    may: ['readwrite every key'],
+  });
+
+  await done(t, cluster, 'user', 'grant', 'bob', 'writer');
+  t.regex(await root('user', 'get', 'app'), /root/, 'a command for one user changes no other');
+  await done(t, cluster, 'upkeep');
+  t.notRegex(await root('user', 'get', 'app'), /root/);
+  await done(t, cluster, 'user', 'revoke', 'app', 'root');
+  await root('user', 'grant-role', 'app', 'root');
+  await root('user', 'grant-role', 'other', 'writer');
+  await done(t, cluster, 'access', 'apply');
+  t.like((await jsonOf(t, cluster, 'access', 'history', '--user', 'app')).grants?.at(-1), {
+    role: 'root',
+    source: 'store',
+    endedBy: userInfo().username,
+  });
+  t.regex((await cluster.run(['user', 'list'])).stdout, /^other +writer \(direct\)/m);
+  t.regex(await done(t, cluster, 'access', 'history', '--user', 'App'), /the history has no user "App"/);
+  await done(t, cluster, 'down');
+  t.like(await jsonOf(t, cluster, 'user', 'show', 'app'), { grants: [{ role: 'writer', state: 'unverified' }] });
+});
+
+test('a removed role stays removed after a restore, and a new role has only the given permissions', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  await done(t, cluster, 'up', '--detach');
+  const root = etcdctlAs(cluster, 'root');
+  await done(t, cluster, 'role', 'add', 'old', '--readwrite', '/secret/');
+  await root('user', 'add', 'other', '--no-password');
+  await root('user', 'grant-role', 'other', 'old');
+  await done(t, cluster, 'snapshot', 'save', cluster.at('../saved.db'));
+  await root('user', 'revoke-role', 'other', 'old');
+  await done(t, cluster, 'role', 'remove', 'old');
+  await discardData(t, cluster);
+  await done(t, cluster, 'snapshot', 'restore', cluster.at('../saved.db'));
+  t.regex(await done(t, cluster, 'up', '--detach'), /^deleted role old$/m);
+  t.is(await root('role', 'list'), 'root\nwriter\n');
+
+  await root('role', 'add', 'old');
+  await root('role', 'grant-permission', 'old', 'readwrite', '/secret');
+  await root('user', 'grant-role', 'other', 'old');
+  t.regex(
+    await fails(t, cluster, 'role', 'add', 'old', '--read', '/public/'),
+    /1 user has the role old: other; nothing was changed/,
+  );
+  await root('user', 'revoke-role', 'other', 'old');
+  await done(t, cluster, 'role', 'add', 'old', '--read', '/public/');
+  t.notRegex(await root('role', 'get', 'old'), /secret/);
+});

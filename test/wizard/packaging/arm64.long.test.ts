@@ -1,0 +1,43 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { releaseInstallPath } from '../../../wizard/packaging/archive.js';
+import { version } from '../../../wizard/version.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { until } from '../../support/until.js';
+import { judge } from '../../support/required-tools.js';
+import { freePort } from '../../support/ports.js';
+import { quorate } from '../../support/quorate.js';
+
+// Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
+
+judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
+  t.timeout(600_000);
+  const folder = await temporaryFolder(t);
+  const archive = join(folder, 'quorate.tar.gz');
+  const built = await quorate(['program', archive, '--arch', 'arm64'], '', { XDG_CACHE_HOME: folder });
+  t.is(built.code, 0, built.stderr);
+  execFileSync('tar', ['-xzf', archive, '-C', folder]);
+
+  const home = join(folder, releaseInstallPath(version()));
+  const [client, peer] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
+  const flags = [
+    `--data-dir=${folder}/data`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+  ];
+  const command = ['-L', '/usr/aarch64-linux-gnu', join(home, 'bin/node'), join(home, 'bin/quorate'), 'serve'];
+  const member = spawn('qemu-aarch64-static', [...command, ...flags], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const exited = once(member, 'exit');
+  t.teardown(() => member.kill('SIGKILL') && exited);
+  const etcdctl = (...args: string[]): string => {
+    try {
+      return execFileSync('etcdctl', [`--endpoints=${client}`, ...args], { encoding: 'utf8', stdio: 'pipe' });
+    } catch {
+      return '';
+    }
+  };
+  await until('the member accepts a put', async () => etcdctl('put', 'hello', 'arm64') === 'OK\n');
+  t.is(etcdctl('get', 'hello'), 'hello\narm64\n');
+});

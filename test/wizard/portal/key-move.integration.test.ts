@@ -1,0 +1,55 @@
+import { rmSync } from 'node:fs';
+import { judge } from '../../support/required-tools.js';
+import { keyTypesIn } from '../../support/keys.js';
+import { shell } from '../../support/shell.js';
+import { runHere } from '../../support/quorate.js';
+import { portalHere } from './here.js';
+import { beginMove, lockouts, withOldScript } from './key-move.js';
+import { done, isRejected, joined, jsonOf, renews, writes } from './kits.js';
+
+judge('etcdctl', 'curl', 'openssl', 'git').test(
+  'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',
+  async (t) => {
+    t.timeout(180_000);
+    const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
+    const { cluster, home } = here;
+    const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
+    const [cy, dan] = [withOldScript(await joined(t, here, 'cy')), withOldScript(await joined(t, here, 'dan'))];
+    t.true(await renews(bob));
+    t.deepEqual(keyTypesIn(home), ['prime256v1']);
+
+    await beginMove(t, cluster);
+    t.deepEqual(Object.keys(await lockouts(t, cluster)), ['ann', 'bob', 'cy', 'dan']);
+    t.is((await runHere(['user', 'renew', ann.folder])).code, 0);
+    for (const kit of [bob, cy, dan, dan]) t.true(await renews(kit), kit.name);
+    for (const kit of [ann, bob, dan]) t.true(await writes(kit), kit.name);
+    rmSync(`${bob.folder}/portal.pub`);
+    t.true(await renews(bob), 'a kit that has moved fetches its portal.pub again');
+    const named = await lockouts(t, cluster);
+    t.deepEqual(Object.keys(named), ['cy', 'dan']);
+    const upgrade = await shell(`cd ${cy.folder} && ${/\(or: (.*)\)$/.exec(named.cy ?? '')?.[1]}`);
+    t.regex(upgrade.stdout, /replaced cy\.key/, upgrade.stderr);
+
+    // The curl line of an invitation.
+    const { link, code } = await jsonOf<Record<string, string>>(t, cluster, 'invite', 'eve', '--role', 'writer');
+    await shell(`cd ${home} && curl -sk ${link?.split('#')[0]}/script | sh`, { QUORATE_CODE: code });
+    const eve = { name: 'eve', folder: `${home}/eve` };
+
+    t.regex(await done(t, cluster, 'cert', 'rotate-ca', '--finish'), /locks out:\n {2}dan: .*\n {2}any client/);
+    for (const kit of [ann, bob, cy, eve]) {
+      t.true(await renews(kit), kit.name);
+      t.true(await writes(kit), kit.name);
+      t.deepEqual(keyTypesIn(kit.folder), ['secp384r1'], kit.name);
+    }
+    t.false(await renews(dan));
+    t.true(await isRejected(dan));
+    t.deepEqual(keyTypesIn(cluster.dir, /^(retired|portal-state)/), ['secp384r1']);
+    t.like((await jsonOf(t, cluster, 'device', 'list')).devices, [
+      { user: 'ann', state: 'valid' },
+      { user: 'bob', state: 'valid' },
+      { user: 'cy', state: 'valid' },
+      { user: 'dan', state: 'lapsed' },
+      { user: 'eve', state: 'valid' },
+    ]);
+  },
+);

@@ -1,0 +1,127 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { portalLockouts } from '../../../wizard/portal/lockouts.js';
+import { releasedMain } from '../../support/released.js';
+import { judge } from '../../support/required-tools.js';
+import { freePort } from '../../support/ports.js';
+import { shell } from '../../support/shell.js';
+import { quorate, runHere } from '../../support/quorate.js';
+import { eventually, rootClient, type TestCluster } from '../../support/local-cluster.js';
+import { writeState } from '../../support/state.js';
+import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, writes } from './kits.js';
+import { runningPortal } from './portal.js';
+
+function lockoutsOf({ dir, at }: TestCluster) {
+  const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'quorate.yaml');
+  return portalLockouts(plan, dir, new Date(), 'pki').then(({ users }) => users);
+}
+
+/** What renew.sh did in the first release with a portal. */
+function useOldScript({ folder, name }: Kit, url: string): void {
+  const request = `curl -f -sSk --cert ${name}.crt --key ${name}.key -X POST ${url}/renew -o ${name}.crt.new`;
+  writeFileSync(
+    join(folder, 'renew.sh'),
+    `set -eu\ncd "$(dirname "$0")"\n${request}\nmv ${name}.crt.new ${name}.crt\n`,
+  );
+}
+
+for (const engine of ['included', 'etcd'] as const) {
+  const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
+
+  serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {
+    t.timeout(300_000);
+    const portal = await runningPortal(t, { engine });
+    const { cluster } = portal;
+    const [ann, bob, old, late] = [
+      await joined(t, portal, 'ann'),
+      await joined(t, portal, 'bob'),
+      await joined(t, portal, 'old'),
+      await joined(t, portal, 'late'),
+    ];
+    useOldScript(old, portal.url);
+    t.is((await cluster.run(['cert', 'rotate-ca'])).code, 2);
+    t.true(await writes(ann));
+    t.is((await lockoutsOf(cluster)).length, 4);
+    t.true(await renews(ann));
+    t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
+    t.true(await renews(old));
+    for (const kit of [ann, bob, old, late]) t.true(await writes(kit), kit.name);
+
+    const behind = await lockoutsOf(cluster);
+    t.like(behind, [
+      { name: 'old', reason: 'renewed with an old renew.sh, which does not update ca.crt' },
+      { name: 'late', reason: 'has not renewed since the rotation began' },
+    ]);
+    const [, remedy] = /\(or: (.*)\)$/.exec(behind[0]?.remedy ?? '') ?? [];
+    t.false((await shell(`cd ${old.folder} && ${remedy}`)).failed);
+    t.is((await lockoutsOf(cluster)).length, 1);
+
+    await done(t, cluster, 'cert', 'rotate-ca', '--finish');
+    for (const kit of [ann, bob, old]) t.true(await writes(kit), kit.name);
+    t.true(await isRejected(late));
+    await eventually('the portal has reconnected, and renews', async () => (await renews(late)) || undefined);
+    t.true(await writes(late));
+  });
+}
+
+judge('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
+  t.timeout(300_000);
+  const portal = await runningPortal(t);
+  const [ann, bob] = [await joined(t, portal, 'ann'), await joined(t, portal, 'bob')];
+  useOldScript(bob, portal.url);
+  const [client, peer] = [await freePort(), await freePort()];
+  await done(t, portal.cluster, 'member', 'add', 'm2', `127.0.0.1:${client},${peer}`);
+  await done(t, portal.cluster, 'member', 'remove', 'm1', '--yes');
+  t.true(await renews(ann));
+  t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
+  for (const kit of [ann, bob]) {
+    t.true(await writes(kit));
+    t.true(fileOf(kit, `${kit.name}.ps1`).includes(`= 'https://127.0.0.1:${client}'\r\n`));
+    t.regex(fileOf(kit, 'renew.sh'), /renew\/kit/);
+  }
+});
+
+judge('curl', 'ss').serial('the portal listens where the plan says, and reports its health', async (t) => {
+  const portal = await runningPortal(t);
+  const { cluster, url } = portal;
+  const { port } = new URL(url);
+  const listening = (): string | undefined =>
+    execFileSync('ss', ['-Hltn', `sport = :${port}`], { encoding: 'utf8' }).split(/\s+/)[3];
+  const status = async (words: string) => (await shell(`curl -sk -o /dev/null -w '%{http_code}' ${words}`)).stdout;
+  t.is(listening(), `127.0.0.1:${port}`);
+  for (const words of [`-I ${url}/`, `-I ${url}/join/any`, `-I ${url}/healthz`, `${url}/healthz`])
+    t.is(await status(words), '200', words);
+
+  cluster.writePlan((text) => text.replace('"host":"localhost"', '"host":"localhost","listen":"localhost:99999"'));
+  t.regex((await cluster.run(['apply'])).stderr, /portal\.listen/);
+  cluster.writePlan((text) => text.replace('localhost:99999', `127.0.0.2:${port}`));
+  await done(t, cluster, 'apply');
+  await eventually('it listens elsewhere', () => listening() === `127.0.0.2:${port}` || undefined);
+  await done(t, cluster, 'down');
+  t.is(await status(`https://127.0.0.2:${port}/healthz`), '503');
+});
+
+judge('etcdctl', 'curl').serial('portals, records and kits of the previous release work with this one', async (t) => {
+  t.timeout(300_000);
+  const released = await releasedMain('0.1.0');
+  const portal = await runningPortal(t);
+  const { cluster } = portal;
+  await portal.restart(released);
+  const [ann, dan] = [await joined(t, portal, 'ann'), await joined(t, portal, 'dan')];
+  t.is((await runHere(['user', 'renew', dan.folder])).code, 0);
+  const restore = await snapshotOf(t, cluster);
+  t.is((await quorate(['user', 'remove', 'dan', '--yes', '--dir', cluster.dir], '', {}, released)).code, 0);
+  // That release has no such record.
+  writeState(cluster.dir, 'users', undefined);
+
+  await restore();
+  await portal.restart();
+  t.false((await rootClient(t, cluster).auth.userList()).includes('dan'));
+  t.false(await renews(dan));
+  t.notRegex(fileOf(ann, 'renew.sh'), /renew\/kit/);
+  t.true(await renews(ann));
+  t.is((await quorate(['user', 'renew', ann.folder], '', {}, released)).code, 0);
+  t.true(await writes(ann));
+});

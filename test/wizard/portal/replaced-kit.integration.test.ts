@@ -1,0 +1,39 @@
+import { cpSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
+import { runHere } from '../../support/quorate.js';
+import { done, isRejected, renews, writes } from './kits.js';
+import { type Invitation, runningPortal } from './portal.js';
+
+/** Each returns its messages. */
+const ways: Readonly<Record<string, (home: string, invitation: Invitation) => Promise<string>>> = {
+  async join(home, { link, code }) {
+    process.env.REPLACING_CODE = code;
+    return (await runHere(['join', link, '--code-env', 'REPLACING_CODE', '--out', join(home, 'kim')])).stderr;
+  },
+  curl: async (home, { terminal, code }) =>
+    (await shell(`cd ${home} && echo ${code} | script -qec "$LINE" /dev/null`, { LINE: terminal })).stdout,
+};
+
+for (const [way, accept] of Object.entries(ways))
+  judge('etcdctl', 'curl', 'openssl', 'script').test(
+    `${way} prints the command that ends a replaced kit`,
+    async (t) => {
+      const { cluster, home, invite } = await runningPortal(t);
+      t.notRegex(await accept(home, await invite('kim')), /earlier kit/);
+      const kit = { name: 'kim', folder: join(home, readdirSync(home).join()) };
+      const copy = { name: 'kim', folder: join(home, 'copy') };
+      cpSync(kit.folder, copy.folder, { recursive: true });
+      await shell(`sed -i 's,${kit.folder},${copy.folder},' ${copy.folder}/kim.env`);
+
+      const messages = await accept(home, await invite('kim'));
+      t.regex(messages, /copies of the earlier kit keep working and renewing/);
+      t.true(await renews(copy));
+      const [, line = ''] = /to run: quorate (device revoke \w+)/.exec(messages) ?? [];
+      await done(t, cluster, ...line.split(' '), '--yes');
+      t.false(await renews(copy));
+      t.true(await isRejected(copy));
+      t.true(await writes(kit));
+    },
+  );

@@ -1,0 +1,188 @@
+import { describeLastRequest } from '../../../wizard/portal/request-state.js';
+import { browserWindow } from '../../support/chromium.js';
+import { judge } from '../../support/required-tools.js';
+import { inKit, shell } from '../../support/shell.js';
+import { runHere } from '../../support/quorate.js';
+import { eventually } from '../../support/local-cluster.js';
+import { portalHere } from './here.js';
+import { done, fails, joined, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf } from './kits.js';
+import { runningProvider } from './provider.js';
+import { signInAtPortal } from './sign-in/pages.js';
+
+const requests = { roles: ['writer', 'root'] };
+
+const isRoot = async ({ folder, name }: Kit): Promise<boolean> =>
+  !(await inKit(folder, name, 'etcdctl put /other 1')).failed;
+
+judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
+  'in a browser, a user of single sign-on requests a role, gets it, and loses it at the end date',
+  async (t) => {
+    t.timeout(240_000);
+    const { directory, signIn } = await runningProvider(t, false);
+    const settings = { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS };
+    const here = await portalHere(t, { requests, signIn: settings }, { engine: 'etcd' });
+    const { cluster, url, portal, clock } = here;
+    await signIn.start(`${url}/sign-in/callback`);
+    directory.set('ann', { groups: ['dev'] });
+    const ann = await signedIn(t, here, 'ann');
+    const window = await browserWindow(t);
+    const [page, admin] = [await window.newPage(), await window.newPage()];
+    const today = new Date(Date.now() + 600_000).toISOString().slice(0, 10);
+
+    await signInAtPortal(page, here, 'ann');
+    await page.getByText('Request another role').click();
+    await page.getByLabel('What do you need it for?').fill('incident 17');
+    await page.getByRole('button', { name: 'Send request' }).click();
+    await page.getByRole('alert').getByText('ann has the role writer already').waitFor();
+    await page.getByLabel('Role', { exact: true }).selectOption('root');
+    await page.getByLabel('Last day of access').fill(today);
+    await page.getByRole('button', { name: 'Send request' }).click();
+    await page.getByRole('heading', { name: 'Your request was sent' }).waitFor();
+    t.false(await isRoot(ann));
+
+    await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
+    await admin.getByText('ann is a user, and has signed in for the request').waitFor();
+    await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
+    await admin.getByRole('cell', { name: /root approved, until / }).waitFor();
+    t.true(await isRoot(ann));
+    t.regex((await shell(`sh ${ann.folder}/renew.sh`)).stderr, new RegExp(`the role root lasts until ${today}\n`));
+    t.true(await isRoot(ann), 'the check with the provider keeps a requested role');
+
+    await signInAtPortal(page, here, 'ann');
+    await page.getByText('Your request for the role root was approved by').waitFor();
+    for (const words of [['invite'], ['user', 'add']])
+      t.regex(await fails(t, cluster, ...words, 'Ann', '--role', 'writer'), /Ann looks like that of the user ann/);
+
+    const connection = await portal.connection();
+    // The cluster's clock is not ahead, so the portal keeps the connection that it has.
+    portal.connection = async () => connection;
+    clock.aheadMs = 25 * 3_600_000;
+    await eventually('the role has expired', async () => ((await isRoot(ann)) ? undefined : true));
+    clock.aheadMs = 0;
+    await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
+    await admin.getByRole('link', { name: 'History' }).click();
+    await admin.getByRole('cell', { name: 'role root expired' }).waitFor();
+    t.is((await inKit(ann.folder, 'ann', 'etcdctl put /app/x 1')).stdout, 'OK\n');
+  },
+);
+
+judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role with their kit', async (t) => {
+  t.timeout(240_000);
+  const here = await portalHere(t, { requests });
+  const { cluster } = here;
+  const ann = await joined(t, here, 'ann');
+  const request = ({ folder }: Kit, role: string, ...more: string[]) =>
+    runHere(['user', 'request', folder, '--role', role, '--reason', 'on call', ...more]);
+  const restore = await snapshotOf(t, cluster);
+  t.regex(
+    (await request(ann, 'other')).stderr,
+    /this role can't be requested: choose one of writer, root, or ask the administrator/,
+  );
+  t.regex(
+    (await request({ name: 'app', folder: cluster.at('users/app') }, 'root')).stderr,
+    /not a client kit from a portal/,
+  );
+  t.is((await request(ann, 'root', '--until', '8h')).code, 0);
+  t.regex((await request(ann, 'root')).stderr, /already waiting/);
+  t.like((await jsonOf(t, cluster, 'access', 'requests')).requests, [{ name: 'ann', roles: ['root'], proof: 'kit' }]);
+  t.false(await isRoot(ann));
+
+  t.regex(await done(t, cluster, 'user', 'approve', 'ann'), /approved: ann has the role root until /);
+  await done(t, cluster, 'access', 'apply', '--prune');
+  await restore();
+  t.true(await isRoot(ann));
+  t.regex(
+    (await cluster.run(['user', 'list'])).stdout,
+    /^ann +writer, root \(approved, until [\d :-]+( UTC)?\) +portal/m,
+  );
+  t.notRegex(await done(t, cluster, 'status'), /warning: (role|user) /);
+  await done(t, cluster, 'user', 'revoke', 'ann', 'root');
+  await restore();
+  t.false(await isRoot(ann));
+
+  await done(t, cluster, 'user', 'revoke', 'ann', 'writer');
+  t.regex((await runHere(['user', 'renew', ann.folder])).stderr, /you have no role any more/);
+  await done(t, cluster, 'user', 'grant', 'ann', 'writer');
+  t.true(await renews(ann));
+  t.regex(
+    await done(t, cluster, 'invite', 'ann', '--role', 'writer'),
+    /ann is a user already, and these devices have the same roles.*\nhint: .*choose another name/,
+  );
+
+  const bob = await joined(t, here, 'bob', 'root');
+  t.is((await request(bob, 'writer')).code, 0);
+  const asBob = `curl -sk --cert ${bob.folder}/${bob.name}.crt --key ${bob.folder}/${bob.name}.key ${here.url}/people`;
+  const [, id] = /<article[\s\S]*?name="id" value="([^"]+)"/.exec((await shell(asBob)).stdout) ?? [];
+  t.regex((await shell(`${asBob} -d id=${id}`)).stdout, /can't approve their own request/);
+  await done(t, cluster, 'user', 'remove', bob.name, '--yes');
+  t.regex(await fails(t, cluster, 'user', 'approve', bob.name), /no request or key/);
+  t.regex((await request(bob, 'writer')).stderr, /was revoked/);
+});
+
+judge('chromium', 'etcdctl', 'curl', 'openssl').serial(
+  "approvers see a contractor's last day, and the contractor sees each decision",
+  async (t) => {
+    t.timeout(240_000);
+    const here = await portalHere(t, { requests });
+    const { cluster, clock, portal } = here;
+    const invited = await cluster.run(['invite', 'con', '--read', '/app/', '--until', '2099-03-31']);
+    const held = 'con-reader: read prefix /app/; until 2099-03-31';
+    t.true(invited.stderr.includes(held), invited.stderr);
+    const [, code = ''] = /^code: (.*)/m.exec(invited.stderr) ?? [];
+    const folder = await joinWith(t, here, invited.stdout.trim(), code);
+    t.regex((await inKit(folder, 'con', 'etcdctl get /app/x && echo read && etcdctl put /app/x 1')).stdout, /^read\n$/);
+    const request = async (role: string, ...more: string[]) =>
+      t.is((await runHere(['user', 'request', folder, '--role', role, '--reason', 'work', ...more])).code, 0);
+    const renewal = async (): Promise<string> => (await shell(`sh ${folder}/renew.sh`)).stderr;
+    const metrics = async (): Promise<string> => {
+      clock.aheadMs += 5_000;
+      return (await shell(`curl -sk ${here.url}/metrics`)).stdout;
+    };
+
+    await request('root');
+    t.regex(await renewal(), /your request for the role root is waiting/);
+    t.regex(
+      await done(t, cluster, 'status'),
+      /1 request waiting for approval; that of con .*\nhint: quorate access requests/,
+    );
+    t.regex(await metrics(), /^quorate_portal_waiting_requests 1$/m);
+    t.regex(await done(t, cluster, 'access', 'requests'), /access of con was granted until 2099-03-31/);
+    const admin = await (await browserWindow(t)).newPage();
+    await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
+    await admin.getByRole('article').getByText(held).waitFor();
+    await admin.getByLabel('Reason for a rejection').fill('writer is enough');
+    await admin.keyboard.press('Enter');
+    await admin.getByRole('status').waitFor();
+    t.regex(await renewal(), /role root was rejected by .*: writer is enough/);
+    t.notRegex(await done(t, cluster, 'status'), /waiting for approval/);
+    t.regex(await metrics(), /^quorate_portal_waiting_requests 0$/m);
+
+    for (const end of ['until 2099-03-31', 'no end date']) {
+      await request('writer');
+      await admin.reload();
+      await admin.getByText('It allows: readwrite prefix /app/').waitFor();
+      if (end === 'no end date') await admin.getByLabel('Last day of access').clear();
+      await admin.getByRole('button', { name: 'Approve the request of con' }).click();
+      await admin.getByRole('status').getByText(`writer: readwrite prefix /app/; ${end}`).waitFor();
+      t.regex(await renewal(), /role writer was approved/);
+      await done(t, cluster, 'user', 'revoke', 'con', 'writer');
+    }
+    for (const [options, warning] of [
+      [[], /2099-03-31, but this role has no end date/],
+      [['--until', '2099-12-31'], /extends the access of con beyond 2099-03-31/],
+    ] as const) {
+      await request('writer', ...options);
+      t.regex(await done(t, cluster, 'user', 'approve', 'con'), warning);
+      await done(t, cluster, 'user', 'revoke', 'con', 'writer');
+    }
+
+    await request('root');
+    const connection = await portal.connection();
+    portal.connection = async () => connection;
+    clock.aheadMs += 8 * 86_400_000;
+    t.regex((await describeLastRequest(portal, 'con')) ?? '', /root has expired without a decision/);
+    clock.aheadMs -= 8 * 86_400_000;
+    await done(t, cluster, 'down');
+    t.regex(await metrics(), /^# TYPE.*\nprocess_start_time_seconds \d+\n$/);
+  },
+);

@@ -1,0 +1,131 @@
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import test from 'ava';
+import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
+import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
+import { judge } from '../../../support/required-tools.js';
+import { startProgram } from '../../../support/programs.js';
+import { main } from '../../../support/quorate.js';
+import { eventually, rootClient } from '../../../support/local-cluster.js';
+import {
+  done,
+  fails,
+  isRejected,
+  renews,
+  shownPin,
+  signedIn,
+  signInPage,
+  snapshotOf,
+  statusOf,
+  writes,
+} from '../kits.js';
+import { runningPortal } from '../portal.js';
+import { runningProvider } from '../provider.js';
+
+for (const engine of ['included', 'etcd'] as const) {
+  const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
+
+  serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
+    t.timeout(300_000);
+    const { directory, signIn } = await runningProvider(t, false);
+    const portal = await runningPortal(t, { engine, signIn });
+    const { cluster, url } = portal;
+    for (const name of ['ann', 'bob', 'vic']) directory.set(name, { groups: ['ops'] });
+    const [ann, vic] = [await signedIn(t, portal, 'ann'), await signedIn(t, portal, 'vic')];
+    t.is(await statusOf(vic, `${url}/people`), '200');
+    await done(t, cluster, 'cert', 'revoke', 'vic', '--reason', 'key-compromise', '--yes');
+    t.is(await statusOf(vic, `${url}/people`), '403');
+    t.false(await renews(vic));
+
+    const { auth } = rootClient(t, cluster);
+    cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
+    t.regex(await done(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
+    t.regex(await done(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
+    t.deepEqual(await auth.userGet('ann'), ['writer']);
+    t.regex(
+      (await cluster.run(['access', 'history', '--events'])).stdout,
+      new RegExp(`ann +${userInfo().username} +revoked role root`),
+    );
+    t.true(await renews(ann));
+    await signedIn(t, portal, 'bob');
+    for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
+
+    cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
+    t.regex(await done(t, cluster, 'apply'), /^blocked bob\n.*nobody has signed in as nna;/ms);
+    t.deepEqual(await auth.userGet('bob'), []);
+
+    // A portal that runs from a copy of its folder gets no updates.
+    await portal.stop();
+    cpSync(cluster.at('portal'), cluster.at('copy'), { recursive: true });
+    startProgram(t, [process.execPath, main, 'portal', '--folder', cluster.at('copy')]);
+    await eventually('the copy responds', () => shownPin(portal));
+    cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
+    const { code, stderr } = await cluster.run(['apply']);
+    t.regex(stderr, /still uses the previous portal\.signIn/);
+    t.is(code, 0, 'a script continues, and copies the folder');
+  });
+}
+
+judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
+  t.timeout(300_000);
+  const { directory, signIn } = await runningProvider(t, false);
+  const portal = await runningPortal(t, { signIn });
+  const { cluster } = portal;
+  for (const name of ['ann', 'vic', 'tia']) directory.set(name, { groups: ['dev'] });
+  directory.set('leo', { groups: ['ops'] });
+  const [vic, tia, leo] = [
+    await signedIn(t, portal, 'vic'),
+    await signedIn(t, portal, 'tia'),
+    await signedIn(t, portal, 'leo'),
+  ];
+  const restore = await snapshotOf(t, cluster);
+  await done(t, cluster, 'user', 'remove', 'vic', '--yes');
+  const ann = await signedIn(t, portal, 'ann');
+  t.true(await renews(tia), 'this uses up the refresh token in the snapshot');
+  directory.delete('leo');
+  t.false(await renews(leo));
+  await portal.stop();
+  const said = await restore();
+  t.regex(said, /were deleted again: vic\n/);
+  t.regex(said, /^revoked role root from user leo$/m);
+  t.false(await writes(leo));
+  t.true(await writes(ann));
+
+  const file = cluster.at(`portal-state/accounts/${readdirSync(cluster.at('portal-state/accounts'))[0]}`);
+  const saved = readFileSync(file, 'utf8');
+  t.notRegex(Buffer.from(JSON.parse(saved).account, 'base64').toString(), /refreshToken/);
+  writeFileSync(file, saved.slice(0, 40));
+  t.regex(await fails(t, cluster, 'portal'), /accounts\/\w+\.json is damaged\nhint: delete it/);
+  writeFileSync(file, saved);
+  await portal.restart();
+  for (const kit of [tia, ann, tia]) t.true(await renews(kit), kit.name);
+  directory.set('impostor', { name: 'ann', groups: ['dev'] });
+  t.regex(await signInPage(portal, 'impostor'), /get access here/);
+  t.true(await writes(await signedIn(t, portal, 'vic')));
+  t.true(await isRejected(vic));
+
+  const pinBefore = await shownPin(portal);
+  t.is((await cluster.run(['cert', 'rotate-ca', '--new-keys'])).code, 2);
+  await eventually(
+    'the portal has loaded its new key',
+    async () => (await shownPin(portal)) !== pinBefore || undefined,
+  );
+  t.true(await writes(await signedIn(t, portal, 'vic')));
+});
+
+test('an email address becomes a user name only if it is verified', (t) => {
+  const accepts = (verified: unknown, assumeEmailVerified = false): boolean => {
+    const signIn = { issuer: '', clientId: '', user: 'email', groups: 'groups', roles: {}, assumeEmailVerified };
+    const portal: PortalFile = { cluster: 'demo', endpoints: [], host: 'localhost', port: 8443, days: 7, signIn };
+    const claims = { email: 'ann@example.org', email_verified: verified };
+    try {
+      return userNameFromClaims({ subject: '1', idToken: claims }, portal) === claims.email;
+    } catch {
+      return false;
+    }
+  };
+  for (const verified of [true, 'true']) t.true(accepts(verified));
+  for (const verified of [false, 'false', undefined, null, 1, 'yes', '']) t.false(accepts(verified), String(verified));
+  t.true(accepts(undefined, true));
+  for (const verified of [false, 'false']) t.false(accepts(verified, true));
+});

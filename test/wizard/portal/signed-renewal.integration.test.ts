@@ -1,0 +1,249 @@
+import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
+import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { dayMs, defaultKeyType } from '#pki';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
+import {
+  noncePath,
+  renewalRequestText,
+  signedRenewalPath,
+  signResponse,
+  signText,
+} from '../../../wizard/portal/signed-renewal.js';
+import { releasedMain } from '../../support/released.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
+import { quorate, runHere } from '../../support/quorate.js';
+import { eventually, rootClient } from '../../support/local-cluster.js';
+import { localCertificate } from './company-ca.js';
+import { portalHere } from './here.js';
+import { done, fails, fileOf, isRejected, joined, jsonOf, type Kit, renews, snapshotOf, writes } from './kits.js';
+import { runningPortal } from './portal.js';
+
+const tools = ['etcdctl', 'curl', 'openssl'];
+
+function copyOf(kit: Kit, name: string): Kit {
+  cpSync(kit.folder, `${kit.folder}-${name}`, { recursive: true });
+  return { ...kit, folder: `${kit.folder}-${name}` };
+}
+
+judge(...tools).test('a renewal works once, only with the key, and for a while after expiry', async (t) => {
+  t.timeout(180_000);
+  const here = await portalHere(t);
+  const { cluster, clock, events, url } = here;
+  const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
+  const post = (path: string, body = {}) => sendPortalRequest({ url, pin: undefined }, { path, body, isSigned: true });
+  const signedBy = async (key = createPrivateKey(fileOf(ann, 'ann.key'))) => {
+    const [{ body: nonce }, challenge] = [await post(noncePath), 'a-challenge-of-the-kit'];
+    return {
+      certificate: fileOf(ann, 'ann.crt'),
+      nonce,
+      challenge,
+      signature: signText(renewalRequestText(nonce, challenge), key),
+    };
+  };
+  const refusal = async (request: object) => {
+    t.is((await post(signedRenewalPath, request)).status, 403);
+    return events.at(-1)?.reason ?? '';
+  };
+  const request = await signedBy();
+  t.is((await post(signedRenewalPath, request)).status, 200);
+  t.regex(await refusal(request), /for ann was replayed/);
+  t.regex(
+    await refusal(await signedBy(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey)),
+    /not signed with/,
+  );
+  const stale = await signedBy();
+  clock.aheadMs = 3 * 60_000;
+  t.regex(await refusal(stale), /nonce has expired/);
+
+  // The cluster's clock is not ahead, so the portal keeps the connection that it has.
+  const connection = await here.portal.connection();
+  here.portal.connection = async () => connection;
+  clock.aheadMs = 21 * dayMs;
+  t.false(await renews(ann), 'a plan without graceDays');
+  await here.configure({ graceDays: 30 });
+  await here.portal.reload();
+  await here.portal.maintain();
+  // The response to her last renewal was lost, so the kit has an earlier certificate than the portal remembers.
+  t.true(await renews(ann));
+  clock.aheadMs = 38 * dayMs;
+  t.regex((await runHere(['user', 'renew', bob.folder])).stderr, /has expired.*\nhint: .*quorate invite bob/);
+  clock.aheadMs = 0;
+
+  // A new invitation replaces the kit in its folder, and keeps the reload command.
+  writeFileSync(join(bob.folder, 'on-renew.sh'), 'echo reloaded\n');
+  const { link, code } = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', 'bob');
+  const key = fileOf(bob, 'bob.key');
+  const again = await quorate(['join', link, '--code-env', 'CODE', '--out', bob.folder], '', { CODE: code });
+  t.regex(again.stderr, /to renew it automatically, run this once:\nsh \S+\/renew\.sh --daily\n/);
+  t.not(fileOf(bob, 'bob.key'), key);
+  t.true(await writes(bob));
+  t.regex((await shell(`sh ${bob.folder}/renew.sh`)).stdout, /\nreloaded\n$/);
+  t.is((await shell(`sh ${bob.folder}/renew.sh --if-due`)).stdout, '');
+  t.regex((await shell(`sh ${bob.folder}/renew.sh --reload false`)).stderr, /reload command .* failed/);
+  t.true((await shell(`sh ${bob.folder}/renew.sh --if-due`)).failed, 'a failed reload is tried again');
+  t.is((await runHere(['user', 'renew', bob.folder, '--reload', 'touch reloaded'])).code, 0);
+  t.true(existsSync(join(bob.folder, 'reloaded')));
+});
+
+judge(...tools, 'pwsh').test(
+  'every client renews, and none accepts a response that its portal has not signed',
+  async (t) => {
+    t.timeout(180_000);
+    const here = await portalHere(t, {}, { keyType: defaultKeyType });
+    const ann = await joined(t, here, 'ann');
+    const clients = [
+      () => shell(`sh ${ann.folder}/renew.sh`),
+      () => shell(`pwsh -NoProfile -File ${ann.folder}/renew-kit.ps1`),
+      () => runHere(['user', 'renew', ann.folder]),
+    ];
+    const kitFiles = () => ['ann.crt', 'ca.crt', 'ann.env', 'ann.ps1', 'portal.url'].map((file) => fileOf(ann, file));
+    const [, ...intact] = kitFiles();
+    for (const renew of clients) {
+      const before = fileOf(ann, 'ann.crt');
+      appendFileSync(join(ann.folder, 'ca.crt'), '\n');
+      writeFileSync(join(ann.folder, 'portal.url'), `${here.url}/#${'A'.repeat(43)}\n`);
+      for (const file of ['ann.env', 'ann.ps1'])
+        writeFileSync(join(ann.folder, file), fileOf(ann, file).replace('127.0.0.1', '192.0.2.1'));
+      const { stderr } = await renew();
+      t.not(fileOf(ann, 'ann.crt'), before, stderr);
+      t.deepEqual(kitFiles().slice(1), intact);
+    }
+    t.true(await writes(ann));
+
+    const { renewals } = here.portal;
+    const renewSigned = renewals.renewSigned.bind(renewals);
+    let earlier = '';
+    renewals.renewSigned = async (request) => {
+      earlier = await renewSigned(request);
+      return earlier;
+    };
+    t.true(await renews(ann));
+    const forgeries: Readonly<Record<string, typeof renewSigned>> = {
+      'another CA bundle': async (request) =>
+        (await renewSigned(request)).replace(/^ca .*/m, `ca ${btoa(fileOf(ann, 'ann.crt'))}`),
+      'an earlier response': async () => earlier,
+    };
+    for (const [what, forge] of Object.entries(forgeries)) {
+      renewals.renewSigned = forge;
+      const before = kitFiles();
+      for (const renew of clients) t.regex((await renew()).stderr, /is not signed/, what);
+      t.deepEqual(kitFiles(), before);
+    }
+
+    // A compromised portal signs anything. The settings are sourced by shells, so they must not get its commands.
+    const update = {
+      certificate: fileOf(ann, 'ann.crt'),
+      ca: 'ca',
+      endpoints: 'https://m1:2379',
+      portal: here.url,
+      access: '',
+    };
+    for (const field of ['endpoints', 'portal']) {
+      const hostile = { ...update, [field]: "https://m1'; touch run; '" };
+      renewals.renewSigned = async ({ challenge }) =>
+        signResponse(hostile, challenge, here.portal.files.signingKeys['ecdsa-p384']);
+      const before = kitFiles();
+      for (const renew of clients) t.regex((await renew()).stderr, /invalid|is not signed/, field);
+      t.deepEqual(kitFiles(), before);
+    }
+  },
+);
+
+for (const engine of ['included', 'etcd'] as const)
+  judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
+    `${engine}: devices, links and grants end one by one, also after a restore`,
+    async (t) => {
+      t.timeout(240_000);
+      const here = await portalHere(t, { graceDays: 30 }, { engine });
+      const { cluster, home } = here;
+      const [laptop, desktop, tablet] = [
+        await joined(t, here, 'ann'),
+        await joined(t, here, 'ann'),
+        await joined(t, here, 'ann'),
+      ];
+      const [stolen, earlier] = [copyOf(laptop, 'stolen'), copyOf(tablet, 'earlier')];
+      for (const kit of [laptop, tablet]) t.true(await renews(kit));
+      writeFileSync(join(home, 'people.csv'), 'Name;Role;Until\r\nbob;writer;2099-01-31\r\ncy;;\r\n');
+      t.regex(
+        await fails(t, cluster, 'invite', '--from', join(home, 'people.csv')),
+        /cy is not in the plan yet, and needs a role/,
+      );
+      const { invitations: [bob, cy] = [] } = await jsonOf(
+        t,
+        cluster,
+        'invite',
+        '--from',
+        join(home, 'people.csv'),
+        '--role',
+        'writer',
+      );
+      const restore = await snapshotOf(t, cluster);
+
+      const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
+      t.like(devices, [{ user: 'ann', state: 'valid' }, { user: 'ann' }, { user: 'ann' }]);
+      t.regex(await fails(t, cluster, 'device', 'revoke', String(devices[0]?.name), '--yes'), /name one by its id/);
+      t.regex(
+        await done(t, cluster, 'device', 'revoke', String(devices[0]?.id).slice(0, 8), '--yes'),
+        /with 2 valid certificates/,
+      );
+      const serial = (await shell(`openssl x509 -noout -serial -in ${tablet.folder}/ann.crt`)).stdout.slice(7).trim();
+      await done(t, cluster, 'cert', 'revoke', serial, '--yes');
+      await done(t, cluster, 'invite', 'bob', '--withdraw');
+      t.regex(await done(t, cluster, 'invite', 'cy'), /the earlier link no longer works for: cy/);
+      await restore();
+
+      for (const kit of [laptop, stolen, tablet, earlier]) t.false(await renews(kit));
+      t.deepEqual(await Promise.all([laptop, stolen, tablet, earlier].map(isRejected)), [true, true, true, true]);
+      await eventually('the portal has reconnected', async () => (await renews(desktop)) || undefined);
+      t.true(await writes(desktop));
+      const joining = ({ link, code }: Record<string, unknown> = {}, folder = join(home, 'unused')) =>
+        quorate(['join', String(link), '--code-env', 'CODE', '--out', folder], '', { CODE: String(code) });
+      for (const each of [bob, cy]) t.regex((await joining(each)).stderr, /this invitation was withdrawn/);
+      rmSync(join(stolen.folder, 'ann.crt'));
+      t.regex((await joining(await jsonOf(t, cluster, 'invite', 'ann'), stolen.folder)).stderr, /this key was revoked/);
+      const { events = [] } = await jsonOf(t, cluster, 'access', 'history', '--events', '--user', 'ann');
+      t.is(events.filter(({ kind }) => kind === 'device-revoked').length, 2);
+
+      await done(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');
+      const { auth } = rootClient(t, cluster);
+      await eventually(
+        'the portal has revoked the role',
+        async () => !(await auth.userGet('ann')).includes('root') || undefined,
+      );
+      t.deepEqual(await auth.userGet('bob'), ['writer']);
+      // As people do on a test cluster.
+      await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
+      t.true(await renews(desktop));
+    },
+  );
+
+judge(...tools).test(
+  'kits outlast a new certificate of the portal; those of the previous release after one line',
+  async (t) => {
+    t.timeout(240_000);
+    const portal = await runningPortal(t);
+    const { cluster } = portal;
+    await portal.restart(await releasedMain('0.1.0'));
+    const old = await joined(t, portal, 'old');
+    await portal.restart();
+    const ann = await joined(t, portal, 'ann');
+    t.true(await renews(old));
+    const { certificate, key } = localCertificate(cluster.dir, 'web');
+    cluster.writePlan((text) => text.replace('"host"', `"certificate":"${certificate}","key":"${key}","host"`));
+    const [, names, line] =
+      /old renew\.sh.*: (.*)\nhint: they must run this in the kit's folder: (.*)/.exec(
+        await done(t, cluster, 'apply'),
+      ) ?? [];
+    t.is(names, 'old');
+    await eventually('the portal has its new certificate', async () => !(await renews(old)) || undefined);
+    t.true(await renews(ann));
+    t.is(readFileSync(join(ann.folder, 'portal.url'), 'utf8'), `${portal.url}/\n`);
+    const upgrade = await shell(`cd ${old.folder} && ${line}`, { CURL_CA_BUNDLE: certificate });
+    t.false(upgrade.failed, upgrade.stderr);
+    t.true(await renews(old));
+    t.true(await writes(old));
+    t.notRegex(await done(t, cluster, 'device', 'list'), /old renew\.sh/);
+  },
+);

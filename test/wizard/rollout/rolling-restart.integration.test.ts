@@ -1,0 +1,41 @@
+import test from 'ava';
+import { RolloutExecutor } from '../../../wizard/rollout/executor.js';
+import { observeCluster } from '../../../wizard/rollout/observe.js';
+import { LocalDriver } from '../../../wizard/runtime/local/driver.js';
+import { noPassphrases } from '../../../wizard/workspace/authority.js';
+import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
+import { silentReporter } from '../../../wizard/workspace/session.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+
+test('a restart is refused if the leader has failed since it was planned, and the error names the leader', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const { dir } = cluster;
+  const plan = await previewPlanEdit(dir, (text) => text);
+  const session = { dir, signal: new AbortController().signal, now: () => new Date(), passphrases: noPassphrases };
+  const workspace = openWorkspace(
+    { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
+    plan,
+  );
+  const { members: observed } = await observeCluster(workspace, plan.members, []);
+  const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });
+  const executor = new RolloutExecutor(workspace, driver, await driver.inspect(), observed);
+
+  const [leader, next] = [true, false].map(
+    (leads) => observed.find(({ isLeader }) => isLeader === leads)?.name ?? '',
+  ) as [string, string];
+  const pid = cluster.pid(next);
+  process.kill(Number(cluster.pid(leader)), 'SIGKILL');
+  const restart = () =>
+    executor.run({ phases: [[{ kind: 'restart', member: next, scope: 'settings' }]], deferred: [] });
+  await t.throwsAsync(restart, {
+    message: `${next} was not restarted: without ${leader}, the cluster would lose its quorum`,
+  });
+  t.is(cluster.pid(next), pid);
+
+  // As the hint says.
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  await restart();
+  t.not(cluster.pid(next), pid);
+});

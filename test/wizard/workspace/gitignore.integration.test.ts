@@ -1,0 +1,75 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { judge } from '../../support/required-tools.js';
+import { exits } from '../../support/kit-copies.js';
+import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
+
+const git = judge('git');
+const environment = { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };
+const gitIn = (cwd: string, ...args: readonly string[]): string =>
+  execFileSync('git', args, { cwd, env: environment, encoding: 'utf8', stdio: 'pipe' });
+
+function staged(repository: string): readonly string[] {
+  gitIn(repository, 'add', '-A');
+  return gitIn(repository, 'ls-files').trim().split('\n');
+}
+
+git.test('git adds only the plan of a DIR in a repository', async (t) => {
+  const cluster = await plannedCluster(t);
+  const repository = dirname(cluster.dir);
+  gitIn(repository, 'init');
+  t.notRegex((await exits(t, cluster, 0, 'init', '--yes')).stderr, /git does not ignore/);
+  await exits(t, cluster, 0, 'snapshot', 'save', cluster.at('backup.db'));
+  await exits(t, cluster, 2, 'cert', 'rotate-ca');
+  t.deepEqual(staged(repository), ['quorate/.gitignore', 'quorate/quorate.yaml']);
+});
+
+git.test("the user's files stay visible to git if DIR is the root of a repository", async (t) => {
+  const cluster = await plannedCluster(t);
+  gitIn(cluster.dir, 'init');
+  mkdirSync(cluster.at('my copies'));
+  cluster.writePlan((text) => `${text}portal: { host: localhost }\nupkeep: { backups: { folder: my copies } }\n`);
+  await exits(t, cluster, 0, 'apply');
+  await exits(t, cluster, 0, 'up', '-d');
+  await exits(t, cluster, 0, 'kubeadm');
+  await exits(t, cluster, 0, 'cert', 'issue', 'metrics-client', 'scraper');
+  await exits(t, cluster, 0, 'upkeep');
+  await exits(t, cluster, 0, 'user', 'remove', 'app', '--yes');
+  await exits(t, cluster, 2, 'cert', 'rotate-ca');
+  mkdirSync(cluster.at('docs/users'), { recursive: true });
+  writeFileSync(cluster.at('docs/users/README.md'), '');
+  t.deepEqual(staged(cluster.dir), ['.gitignore', 'docs/users/README.md', 'quorate.yaml']);
+});
+
+git.test("the user's own .gitignore is kept, with a warning until it covers the keys", async (t) => {
+  const cluster = await plannedCluster(t);
+  gitIn(cluster.dir, 'init');
+  writeFileSync(cluster.at('.gitignore'), '*.log\n');
+  const { stderr } = await exits(t, cluster, 0, 'apply');
+  t.is(readFileSync(cluster.at('.gitignore'), 'utf8'), '*.log\n');
+  const [, patterns = ''] = /^warning: git does not ignore the keys .* one per line: (.*)$/m.exec(stderr) ?? [];
+  writeFileSync(cluster.at('.gitignore'), patterns.replaceAll(' ', '\n'));
+  t.notRegex((await exits(t, cluster, 0, 'apply')).stderr, /warning: git/);
+  t.deepEqual(staged(cluster.dir), ['.gitignore', 'quorate.yaml']);
+});
+
+git.test('a DIR without .gitignore is up to date, and gets one when it is used', async (t) => {
+  const cluster = await appliedCluster(t);
+  const path = join(cluster.dir, '.gitignore');
+  for (const command of [['apply'], ['up', '-d']]) {
+    rmSync(path);
+    await exits(t, cluster, 0, 'plan');
+    t.false(existsSync(path));
+    await exits(t, cluster, 0, ...command);
+    t.true(existsSync(path));
+  }
+});
+
+git.test('keys that git already tracks are reported', async (t) => {
+  const cluster = await appliedCluster(t);
+  rmSync(cluster.at('.gitignore'));
+  gitIn(dirname(cluster.dir), 'init');
+  staged(dirname(cluster.dir));
+  t.regex((await exits(t, cluster, 0, 'apply')).stderr, /^warning: git tracks keys .*cert rotate-ca --new-keys/m);
+});

@@ -1,0 +1,87 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import test from 'ava';
+import { createCaCsr } from '../../../wizard/certificates/ca.js';
+import { deploy, removeFromHosts } from '../../../wizard/operations/deploy/deploy.js';
+import { addMember } from '../../../wizard/operations/members/add.js';
+import { runCaRotation } from '../../../wizard/operations/rotation/rotate.js';
+import type { Plan } from '../../../wizard/plan/plan.js';
+import { defaultPlan } from '../../../wizard/plan/plan.js';
+import { noPassphrases } from '../../../wizard/workspace/authority.js';
+import { takeLock, withLock } from '../../../wizard/workspace/lock.js';
+import { processIdentity } from '../../../wizard/workspace/process-identity.js';
+import { silentReporter } from '../../../wizard/workspace/session.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+
+test('users that are added at the same time are all there, and none of their kits is set aside', async (t) => {
+  t.timeout(90_000);
+  const cluster = await appliedCluster(t);
+  const names = ['ann', 'bob', 'eve'];
+  const runs = await Promise.all(names.map((name) => cluster.run(['user', 'add', name, '--role', 'writer'])));
+  for (const { code, stderr } of runs) t.is(code, 0, stderr);
+  const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  for (const name of names) {
+    t.true(plan.includes(`name: ${name},`), plan);
+    t.true(existsSync(cluster.at(`users/${name}/${name}.key`)), name);
+  }
+  t.false(existsSync(cluster.at('retired')));
+  t.false(existsSync(cluster.at('run/apply.lock')));
+});
+
+test('an operation that finds DIR in use waits for it, and the parts of one do not wait for one another', async (t) => {
+  const dir = temporaryFolder(t);
+  const order: string[] = [];
+  const work = (name: string) =>
+    withLock(dir, {}, async () => {
+      order.push(`${name} begins`);
+      await (await takeLock(dir)).release();
+      await withLock(dir, {}, () => delay(50));
+      order.push(`${name} ends`);
+    });
+  await Promise.all([work('one'), work('one')]);
+  t.deepEqual(order, ['one begins', 'one ends', 'one begins', 'one ends']);
+});
+
+test("a command that times out on DIR's lock names the process and command that hold it", async (t) => {
+  const cluster = await appliedCluster(t);
+  const holder = { ...processIdentity(process.pid), command: 'member add' };
+  writeFileSync(join(cluster.dir, 'run/apply.lock'), JSON.stringify(holder));
+  const { code, stderr } = await cluster.run(['user', 'add', 'ann', '--role', 'writer']);
+  t.is(code, 1);
+  const what = `${cluster.dir} is in use by process ${process.pid} on ${hostname()} (quorate member add)`;
+  t.true(stderr.startsWith(`error: ${what}\nhint: wait until it has finished; `), stderr);
+  t.false(readFileSync(cluster.at('quorate.yaml'), 'utf8').includes('ann'));
+});
+
+test('an operation that a program calls waits for DIR as a command does', async (t) => {
+  const dir = temporaryFolder(t);
+  const lock = await takeLock(dir);
+  t.teardown(() => lock.release());
+  const nothing = async (): Promise<void> => {};
+  const session = { dir, signal: AbortSignal.timeout(300), now: () => new Date(), passphrases: noPassphrases };
+  const agree = async (): Promise<boolean> => true;
+  const plan: Plan = { ...defaultPlan, cluster: { ...defaultPlan.cluster, run: 'systemd' } };
+  const workspace = openWorkspace(
+    { ...session, report: silentReporter, say: nothing, progress: nothing, confirm: agree },
+    plan,
+  );
+  const operations: readonly Promise<unknown>[] = [
+    addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, {}),
+    runCaRotation({
+      ...workspace,
+      newKeys: false,
+      confirmWarnings: async () => {},
+      confirmFinish: nothing,
+      syncPortal: nothing,
+      finish: false,
+    }),
+    createCaCsr(workspace, plan),
+    deploy(workspace, { members: [] }),
+    removeFromHosts(workspace, [], { agree: nothing, agreeToLoseData: agree }),
+  ];
+  await Promise.all(operations.map((operation) => t.throwsAsync(operation, { name: 'AbortError' })));
+});

@@ -1,0 +1,205 @@
+// test/servers/recover.long.test.ts has the copies on hosts.
+
+import assert from 'node:assert';
+import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import test, { type ExecutionContext } from 'ava';
+import { authorityFiles } from '#pki';
+import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/workspace/dir-copy.js';
+import { temporaryFolder } from '../../support/certificates.js';
+import { judge } from '../../support/required-tools.js';
+import { quorate, runHere } from '../../support/quorate.js';
+
+/** Its members never run, so nothing is reached. */
+async function shared(t: ExecutionContext, key?: string) {
+  const folder = await temporaryFolder(t);
+  const [keyFile, identity] = [join(folder, 'key.txt'), key ?? (await generateIdentity())];
+  const plan = `version: 1
+cluster: { name: demo, run: systemd }
+members: [{ name: m1, host: 127.0.0.1, clientPort: 1, peerPort: 2 }]
+admins: [{ name: ops, key: ${await identityToRecipient(identity)} }]
+upkeep: { onHosts: true }
+`;
+  writeFileSync(join(folder, 'quorate.yaml'), plan);
+  const run = (line: string, dir = folder) => runHere([...line.split(' '), '--dir', dir]);
+  const [comment] = /^# demo SHA256:.*/m.exec((await run('apply')).stderr) ?? [];
+  writeFileSync(keyFile, `${identity}\r\n${comment}\r\n`);
+  return { folder, identity, keyFile, run, copy: join(folder, 'backups/demo.copy') };
+}
+
+test('each change stores a copy, from which another folder continues', async (t) => {
+  const { folder, keyFile, run, copy } = await shared(t);
+  const [first, other] = [readFileSync(copy), join(await temporaryFolder(t), 'other')];
+  t.false(first.includes('PRIVATE KEY'));
+  await run('apply');
+  t.deepEqual(readFileSync(copy), first);
+  await run('cert issue client job');
+
+  const pulled = await run(`pull --identity ${keyFile} --from ${folder}/backups`, other);
+  t.regex(pulled.stderr, /now has copy 2 of demo/);
+  t.deepEqual(readFileSync(join(other, 'pki/ca.key')), readFileSync(join(folder, 'pki/ca.key')));
+  t.is(statSync(join(other, 'pki/ca.key')).mode & 0o777, 0o600);
+  t.regex((await run('cert list', other)).stdout, /job/);
+  const planned = await run('plan --offline', other);
+  t.is(planned.code, 0, planned.stdout);
+  t.regex((await run(`pull --identity ${keyFile} --from ${copy}`, other)).stderr, /already has copy 2/);
+
+  appendFileSync(join(other, 'quorate.yaml'), '# not stored yet\n');
+  await run(`pull --identity ${keyFile} --from ${copy}`, other);
+  const [former = ''] = readdirSync(join(other, 'retired'));
+  t.regex(readFileSync(join(other, 'retired', former, 'quorate.yaml'), 'utf8'), /not stored yet/);
+  writeFileSync(join(folder, 'first.copy'), first);
+  t.regex((await run(`pull --identity ${keyFile} --from ${folder}/first.copy`, other)).stderr, /newer than copy 1/);
+});
+
+test('a forged, altered or truncated copy and a wrong key are refused', async (t) => {
+  const { folder, identity, keyFile, run, copy } = await shared(t);
+  // Anybody can encrypt to the administrators' keys.
+  const forged = readFileSync((await shared(t, identity)).copy);
+  const genuine = readFileSync(copy);
+  const altered = Buffer.from(genuine);
+  altered.writeUInt8(altered.readUInt8(genuine.length - 20) ^ 1, genuine.length - 20);
+  const renumbered = Buffer.from(genuine.toString('latin1').replace('"sequence":1', '"sequence":9'), 'latin1');
+  const other = join(await temporaryFolder(t), 'other');
+  for (const [content, expected] of [
+    [forged, /no copy at .* has your fingerprint/],
+    [altered, /truncated or was altered/],
+    [genuine.subarray(0, -1), /truncated or was altered/],
+    [renumbered, /found no intact copy/],
+    [Buffer.alloc(0), /found no intact copy/],
+  ] as const) {
+    writeFileSync(join(folder, 'bad.copy'), content);
+    const { code, stderr } = await run(`pull --identity ${keyFile} --from ${folder}/bad.copy`, other);
+    t.is(code, 1);
+    t.regex(stderr, expected);
+  }
+  const text = readFileSync(keyFile, 'utf8');
+  for (const [content, expected] of [
+    [text.replace(identity, await generateIdentity()), /was not encrypted for the key in/],
+    [identity, /without a fingerprint/],
+    ['age1', /contains no secret key/],
+  ] as const) {
+    writeFileSync(keyFile, content);
+    t.regex((await run(`pull --identity ${keyFile} --from ${copy}`, other)).stderr, expected);
+  }
+  t.false(existsSync(join(other, 'quorate.yaml')));
+});
+
+test('a secret key in the plan is refused without being shown', async (t) => {
+  const { folder, identity, run } = await shared(t);
+  const path = join(folder, 'quorate.yaml');
+  writeFileSync(path, readFileSync(path, 'utf8').replace(/age1\w+/, identity));
+  const { code, stderr } = await run('apply');
+  t.is(code, 1);
+  t.regex(stderr, /is not an age public key/);
+  t.false(stderr.includes(identity));
+});
+
+/** Ann and Bob have the same copy, in which the certificates `one` and `two` are valid. */
+async function twoAdmins(t: ExecutionContext) {
+  const { folder: ann, keyFile, run } = await shared(t);
+  const bob = await temporaryFolder(t);
+  const done = async (line: string, dir: string): Promise<string> => {
+    const { code, stderr } = await run(line, dir);
+    t.is(code, 0, `${line}: ${stderr}`);
+    return stderr;
+  };
+  const pull = (dir: string, from: string) => done(`pull --identity ${keyFile} --from ${from}/backups`, dir);
+  for (const name of ['one', 'two']) await done(`cert issue client ${name}`, ann);
+  await pull(bob, ann);
+  return { ann, bob, keyFile, done, pull };
+}
+
+/** According to the list that the member gets. */
+function revokedIn(dir: string): readonly string[] {
+  const crl = join(dir, 'members/m1/etc/quorate-crl/ca.crl.der');
+  const text = execFileSync('openssl', ['crl', '-inform', 'DER', '-in', crl, '-noout', '-text'], { encoding: 'utf8' });
+  return ['one', 'two'].filter((name) =>
+    text.includes(new X509Certificate(readFileSync(join(dir, `issued/client/${name}.crt`))).serialNumber),
+  );
+}
+
+judge('openssl').test('copies with the same number are told apart, and both keep their revocations', async (t) => {
+  const { ann, bob, done, pull } = await twoAdmins(t);
+  await done('cert revoke one --yes', ann);
+  await done('cert revoke two --yes', bob);
+  t.regex(await pull(bob, ann), /has diverged[\s\S]*now has copy 4[\s\S]*kept 1 revocation/);
+  t.deepEqual(revokedIn(bob), ['one', 'two']);
+  await pull(bob, ann);
+  await done('apply', bob);
+  t.notRegex(await pull(ann, bob), /warning/);
+  t.deepEqual(revokedIn(ann), ['one', 'two']);
+  t.regex(await pull(ann, bob), /already has copy 5/);
+});
+
+judge('openssl').test('the copy with more changes continues, with the revocations of the other', async (t) => {
+  const { ann, bob, done, pull } = await twoAdmins(t);
+  await done('cert revoke one --yes', ann);
+  for (const name of ['three', 'four']) await done(`cert issue client ${name}`, bob);
+  const [offSite, fresh, damaged] = [await temporaryFolder(t), await temporaryFolder(t), await temporaryFolder(t)];
+  cpSync(join(ann, 'backups'), join(offSite, 'backups/ann'), { recursive: true });
+  cpSync(join(bob, 'backups'), join(offSite, 'backups/bob'), { recursive: true });
+  cpSync(ann, damaged, { recursive: true });
+  rmSync(join(damaged, 'pki', authorityFiles.ledger), { recursive: true });
+  for (const [dir, from] of [
+    [fresh, offSite],
+    [damaged, bob],
+    [ann, bob],
+    [bob, ann],
+  ] as const) {
+    t.regex(await pull(dir, from), /passed over .* has diverged/);
+    t.deepEqual(revokedIn(dir), ['one']);
+    t.true(existsSync(join(dir, 'issued/client/four.crt')));
+  }
+});
+
+judge('openssl').test('a diverged copy with the header of 0.2.0 is recognised by its contents', async (t) => {
+  const { ann, bob, done, pull } = await twoAdmins(t);
+  await done('cert revoke one --yes', ann);
+  await done('cert issue client three', bob);
+  const path = join(ann, 'backups/demo.copy');
+  const header = await readDirCopyHeader(path);
+  const ciphertext = header && ciphertextOf(readFileSync(path), header);
+  assert(header && ciphertext);
+  const { cluster, sequence, by, at } = header;
+  writeFileSync(path, signDirCopy({ cluster, sequence, by, at }, ciphertext, await ensureSigningKey(ann, 'ed25519')));
+  t.regex(await pull(bob, ann), /has diverged/);
+  t.deepEqual(revokedIn(bob), ['one']);
+});
+
+test('a pull names a removed user whom the diverged plan still has', async (t) => {
+  const { ann, bob, done, pull } = await twoAdmins(t);
+  const plan = readFileSync(join(ann, 'quorate.yaml'), 'utf8');
+  writeFileSync(join(ann, 'quorate.yaml'), `${plan}access: { users: [{ name: eve, roles: [root] }] }\n`);
+  await done('apply', ann);
+  await pull(bob, ann);
+  writeFileSync(join(ann, 'quorate.yaml'), plan);
+  await done('apply --yes', ann);
+  await done('cert issue client three', bob);
+  t.regex(await pull(ann, bob), /quorate user remove eve[\s\S]*kept 1 revocation/);
+});
+
+judge('openssl').test('a pull that lacks the passphrase to keep a revocation changes nothing', async (t) => {
+  const { ann, bob, keyFile, done } = await twoAdmins(t);
+  await done('cert revoke one --yes', ann);
+  await quorate(['cert', 'passphrase', '--new-passphrase-fd', '0', '--dir', bob], 'correct horse\n');
+  const pull = ['pull', '--identity', keyFile, '--from', join(bob, 'backups'), '--dir', ann];
+  const refused = await runHere(pull);
+  t.not(refused.code, 0);
+  t.regex(refused.stderr, /passphrase/);
+  t.false(existsSync(join(ann, 'retired')));
+  t.regex((await quorate(pull, '', { QUORATE_CA_PASSPHRASE: 'correct horse' })).stderr, /kept 1 revocation/);
+  t.deepEqual(revokedIn(ann), ['one']);
+});

@@ -1,0 +1,45 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'ava';
+import * as z from 'zod';
+import { migrateState, StateSection } from '../../../wizard/workspace/state.js';
+import { temporaryFolder } from '../../support/folders.js';
+
+const users = new StateSection('users', z.array(z.string()));
+
+test('the files of earlier releases are read as they are, and moved into state.json by the first change', async (t) => {
+  const dir = temporaryFolder(t);
+  mkdirSync(join(dir, 'run'));
+  writeFileSync(join(dir, 'run/users.json'), '["ann"]');
+  writeFileSync(join(dir, 'run/m1.member'), '{"peer":"a"}');
+  t.deepEqual(await users.read(dir), ['ann']);
+  t.false(existsSync(join(dir, 'state.json')));
+  await migrateState(dir);
+  t.deepEqual(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')), {
+    version: 1,
+    users: ['ann'],
+    localMembers: { m1: { peer: 'a' } },
+  });
+  t.false(existsSync(join(dir, 'run/users.json')));
+});
+
+test('concurrent updates are all kept, and so are sections of a later release', async (t) => {
+  const dir = temporaryFolder(t);
+  writeFileSync(join(dir, 'state.json'), '{"version":1,"later":true}');
+  await Promise.all(['ann', 'bob', 'cy'].map((name) => users.update(dir, (names = []) => [...names, name])));
+  t.deepEqual((await users.read(dir))?.toSorted(), ['ann', 'bob', 'cy']);
+  t.like(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')), { later: true });
+});
+
+for (const [content, message] of [
+  ['{"version":1,', /state\.json is damaged$/],
+  ['', /state\.json is damaged$/],
+  ['{"version":1,"users":7}', /is damaged in "users"$/],
+  ['{"version":2}', /has format 2, and this release reads 1$/],
+] as const)
+  test(`the state ${JSON.stringify(content)} is an error, and is not overwritten`, async (t) => {
+    const dir = temporaryFolder(t);
+    writeFileSync(join(dir, 'state.json'), content);
+    await t.throwsAsync(users.write(dir, []), { message });
+    t.is(readFileSync(join(dir, 'state.json'), 'utf8'), content);
+  });
