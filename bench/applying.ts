@@ -2,8 +2,8 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { releasedMain } from '../test/support/released.js';
 import { bootServers } from '../test/servers/boot.js';
+import { releasedMain } from '../test/support/released.js';
 import { type Cluster, type EngineName, engines, quorate } from './clusters.js';
 import { median } from './figures.js';
 import { run, secondsOf } from './processes.js';

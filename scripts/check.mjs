@@ -1,5 +1,4 @@
 // `npm run check`: types, formatting, lint rules and import directions.
-import { sourceFolders } from './folders.mjs';
 import { binOf, node } from './tools.mjs';
 import { buildWire } from './wire.mjs';
 
@@ -8,4 +7,4 @@ buildWire();
 node([tsc, '--noEmit']);
 node([tsc, '--project', 'wizard/portal/browser']);
 node([binOf('@biomejs/biome', 'biome'), 'check', '.']);
-node([binOf('dependency-cruiser', 'depcruise'), '--config', '.dependency-cruiser.cjs', ...sourceFolders]);
+node(['scripts/imports.mjs']);

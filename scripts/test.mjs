@@ -1,46 +1,53 @@
-// `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds the source, then runs the given test files, or lints and runs the main suite.
-// --suite=NAME runs another suite of ava.config.js. CONTRIBUTING.md describes --suite=release, --resume and --save-durations.
+// `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds the source, then runs the given test files, or lints and runs the unit suite.
+// CONTRIBUTING.md describes --suite=NAME[,NAME], --update, --resume and --save-durations.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { recordedDurations, recordedFile, saveDurations } from './durations.mjs';
 import { runFileByFile } from './file-by-file.mjs';
+import { filesOfSuites, suiteNames } from './suites.mjs';
 import { binOf, exitCodeOf, node } from './tools.mjs';
+
+/** @param {string} message @returns {never} */
+function failUsage(message) {
+  process.stderr.write(`error: ${message}\n`);
+  process.exit(2);
+}
 
 /** Also accepts the compiled file, `dist/test/a.test.js`. */
 function sourcePath(file) {
   const source = relative('.', resolve(file))
     .replace(/^dist\//, '')
     .replace(/\.js$/, '.ts');
-  if (!existsSync(source)) {
-    process.stderr.write(`error: there is no test file ${source}\n`);
-    process.exit(2);
-  }
+  if (!existsSync(source)) failUsage(`there is no test file ${source}`);
   return source;
 }
 
+/** Whether a test compares with a file that it can also write. */
+const canUpdate = (file) => /QUORATE_UPDATE|support\/screens\.js/.test(readFileSync(file, 'utf8'));
+
 const isTestFile = (arg) => !arg.startsWith('-') && /\.test\.[jt]s$/.test(arg);
 const args = process.argv.slice(2);
-const files = args.filter(isTestFile).map(sourcePath);
-const options = args.filter((arg) => !isTestFile(arg) && !/^--(suite=.*|resume|save-durations)$/.test(arg));
-const named = args.findLast((arg) => arg.startsWith('--suite='))?.split('=')[1] ?? 'main';
-const suite = files.length > 0 || named === 'release' ? 'any' : named;
+const updates = args.includes('--update');
+const named = args.filter(isTestFile).map(sourcePath);
+const files = updates && named.length === 0 ? filesOfSuites(suiteNames).filter(canUpdate) : named;
+const options = args.filter((arg) => !isTestFile(arg) && !/^--(suite=.*|update|resume|save-durations)$/.test(arg));
+const suites = (args.findLast((arg) => arg.startsWith('--suite='))?.split('=')[1] ?? 'unit').split(',');
+for (const suite of suites)
+  if (!suiteNames.includes(suite)) failUsage(`there is no suite ${suite}: use ${suiteNames.join(', ')}`);
+const selected = files.length > 0 ? files : filesOfSuites(suites);
 
 /** @param {readonly string[]} words @returns {number} the exit code */
 const ava = (words) =>
   exitCodeOf([binOf('ava'), ...words, ...options], {
-    TESTS: suite,
+    SUITES: suites.join(','),
     // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
     NODE_COMPILE_CACHE: resolve('dist/test/compile-cache'),
-    ...(suite === 'update' && { QUORATE_UPDATE: '1' }),
+    ...(updates && { QUORATE_UPDATE: '1' }),
   });
 
-/** @returns {string[]} the long files, and those that boot servers */
-const releaseFiles = () =>
-  readdirSync('test', { recursive: true })
-    .filter((path) => /(^servers\/.*|\.long)\.test\.ts$/.test(path))
-    .sort()
-    .map((path) => `test/${path}`);
+/** Tests that boot servers take turns. @param {string} file @returns {number} the exit code */
+const runAlone = (file) => ava([file, ...(file.includes('/servers/') ? ['--serial'] : [])]);
 
 /** The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys differently. */
 function refuseLibreSsl() {
@@ -53,17 +60,12 @@ function refuseLibreSsl() {
 
 refuseLibreSsl();
 // The tests of the package compile a program against its types.
-const needsTypes = ['interop', 'ci'].includes(suite) || files.some((file) => file.includes('/package/'));
+const needsTypes = selected.some((file) => file.includes('/package/'));
 node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : []), ...(files.length > 0 ? ['--incremental'] : [])]);
-if (['main', 'ci'].includes(suite)) node(['scripts/check.mjs']);
+if (files.length === 0 && suites.includes('unit')) node(['scripts/check.mjs']);
 rmSync(recordedFile, { force: true });
-process.exitCode =
-  named === 'release'
-    ? runFileByFile(files.length > 0 ? files : releaseFiles(), args.includes('--resume'), (file) =>
-        ava([file, ...(file.includes('/servers/') ? ['--serial'] : [])]),
-      )
-    : ava(files);
+process.exitCode = suites.includes('long') ? runFileByFile(selected, args.includes('--resume'), runAlone) : ava(files);
 if (args.includes('--save-durations')) saveDurations();
-if (suite === 'ci')
+if (suites.includes('integration'))
   for (const [name, seconds] of recordedDurations().slice(0, 10))
     process.stdout.write(`${String(seconds).padStart(5)} s  ${name}\n`);

@@ -16,24 +16,23 @@ jobs:
     timeout-minutes: 20
     strategy:
       matrix:
-        node: [20, 22, 24]
+        node: [20, 22, 24, 26]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
       - run: npm test
-      - run: npm run test:slow
 
   # A Mac as the administrator's machine: the local trial, and a release for Linux servers.
   macos:
     runs-on: macos-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm
@@ -54,7 +53,7 @@ jobs:
       # The tests boot servers in containers of their own.
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # Upgrade tests build earlier releases from the history.
           fetch-depth: 0
@@ -65,6 +64,40 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
       - if: github.event_name == 'schedule'
-        run: .ci/install --long && PATH="$PATH:/opt/quorate-tools/bin" npm run test:release
+        run: |
+          .ci/install --long
+          export PATH="$PATH:/opt/quorate-tools/bin"
+          npm run test:long
+          # In .ci/run, some of these use only one engine.
+          npm run test:long -- test/servers/*.integration.test.ts
         env:
           QUORATE_JUDGES: required
+
+  # Users' own audits can't see the bundled packages.
+  audit:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - run: npm audit --include=dev
+
+  # The other jobs use Debian's etcd. This one uses the version that new clusters get, downloaded as `deploy` does it.
+  default-etcd:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: node dist/scripts/default-etcd.js "$RUNNER_TEMP/etcd" && echo "$RUNNER_TEMP/etcd" >>"$GITHUB_PATH"
+      - run: >-
+          npm test -- test/lifecycle/written-etcd.integration.test.ts
+          test/wizard/operations/{apply,members,restore,rotation,users}/*.integration.test.ts

@@ -3,6 +3,7 @@ import type { ExecutionContext } from 'ava';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
 import type { Method } from '../../cluster/wire/method.js';
 import { kvMethods, leaseMethods, watchMethods } from '../../cluster/wire/services.js';
+import { bytes } from '../support/bytes.js';
 import { judge } from '../support/required-tools.js';
 import { plain, relative } from './plain.js';
 import type { Server } from './server.js';
@@ -13,7 +14,6 @@ import { startBoth } from './servers.js';
 
 type Txn = etcdserverpb.TxnRequest.$Properties;
 
-const bytes = (text: string): Buffer => Buffer.from(text);
 const pods = '/registry/pods/';
 const end = bytes('/registry/pods0');
 const [equal, mod, version] = [0, 2, 0];

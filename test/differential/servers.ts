@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { freePorts } from '../support/ports.js';
 import { main } from '../support/quorate.js';
 import { Server } from './server.js';
@@ -18,7 +18,7 @@ const readyLine = /serving (insecure )?client|ready to serve client requests/;
 
 /** Resolves with its URL once it serves. */
 async function start(t: ExecutionContext, engine: keyof typeof commands): Promise<string> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [client = 0, peer = 0] = await freePorts(2);
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
   const [program = '', ...first] = commands[engine];

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../support/certificates.js';
 import { copyFolder, execute, type Output } from '../lifecycle/processes.js';
+import { temporaryFolder } from '../support/folders.js';
 import { freePorts } from '../support/ports.js';
 import { localSite, type Site, type SiteKind, serverSite } from './site.js';
 
@@ -54,7 +54,7 @@ export class Cluster {
 
   /** DIR gets a plan, and nothing runs yet. */
   static async create(t: ExecutionContext, kind: SiteKind, engine: EngineName, spareHosts = 0): Promise<Cluster> {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const hostCount = 3 + spareHosts;
     const site = await (kind === 'local' ? localSite(t, folder, hostCount) : serverSite(t, hostCount));
     if (engine === 'etcd')

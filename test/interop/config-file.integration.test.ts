@@ -1,8 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type TestAuthority, temporaryFolder, testAuthority } from '../support/certificates.js';
-import { judge } from '../support/required-tools.js';
+import { type TestAuthority, testAuthority } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
+import { judge } from '../support/required-tools.js';
 import { briefly, engines, etcdctl, retryUntil, startMember, written } from './single-member.js';
 
 async function configFile(folder: string, authority: TestAuthority, port: number): Promise<string> {
@@ -34,7 +35,7 @@ client-transport-security:
 
 for (const [name, program, args] of engines) {
   judge('etcd', 'etcdctl').test(`${name} serves with mutual TLS by a configuration file of etcd`, async (t) => {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const authority = await testAuthority(t);
     const port = await freePort();
     const file = await configFile(folder, authority, port);

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { Backend } from '../../cluster/store/index.js';
-import { judge } from '../support/required-tools.js';
 import type { Ended } from '../support/quorate.js';
+import { judge } from '../support/required-tools.js';
+import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
 // One member's data is changed on its disk: what the others find, and what etcdctl says then.
@@ -36,14 +36,6 @@ async function damage(name: string): Promise<void> {
 
 const succeeded = (t: ExecutionContext, { code, stderr }: Ended): void => void t.is(code, 0, stderr);
 
-async function until(what: () => Promise<boolean> | boolean): Promise<void> {
-  const deadline = Date.now() + 60_000;
-  while (!(await what())) {
-    if (Date.now() > deadline) throw new Error('it has not come to that');
-    await delay(50);
-  }
-}
-
 etcdctl.serial('a member with other data than its peers ends at its start, when it was told to look', async (t) => {
   t.timeout(120_000);
   await cluster.as('app', async (client) => {
@@ -54,7 +46,7 @@ etcdctl.serial('a member with other data than its peers ends at its start, when 
   const lookFirst = { ETCD_FEATURE_GATES: 'InitialCorruptCheck=true' };
   await cluster.startMember('m1', {});
   await cluster.startMember('m2', {});
-  await until(() =>
+  await until('the expected state', () =>
     cluster.as(
       'root',
       (client) =>
@@ -66,7 +58,9 @@ etcdctl.serial('a member with other data than its peers ends at its start, when 
     ),
   );
   await cluster.startMember('m3', lookFirst);
-  await until(() => /^hint: replace this member, .*: quorate member replace m3$/m.test(cluster.log('m3')));
+  await until('the expected state', () =>
+    /^hint: replace this member, .*: quorate member replace m3$/m.test(cluster.log('m3')),
+  );
   t.regex(
     cluster.log('m3'),
     /^error: the data of this member, [0-9a-f]+, differs from [0-9a-f]+, [0-9a-f]+ at revision/m,
@@ -78,9 +72,11 @@ etcdctl.serial('by default it raises CORRUPT for itself, and nobody writes until
   succeeded(t, await cluster.quorate('down'));
   // Two members alone could not tell whose data is wrong.
   for (const name of ['m1', 'm2']) await cluster.startMember(name, {});
-  await until(async () => (await cluster.shell('root', 'etcdctl put /app/up 2')).code === 0);
+  await until('the expected state', async () => (await cluster.shell('root', 'etcdctl put /app/up 2')).code === 0);
   await cluster.startMember('m3', {});
-  await until(async () => /CORRUPT/.test((await cluster.shell('root', 'etcdctl alarm list')).stdout));
+  await until('the expected state', async () =>
+    /CORRUPT/.test((await cluster.shell('root', 'etcdctl alarm list')).stdout),
+  );
   const { stdout } = await cluster.shell('root', 'etcdctl alarm list');
   const third = await cluster.as('root', async (client) =>
     (await client.memberList()).find(({ name }) => name === 'm3'),

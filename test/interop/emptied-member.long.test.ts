@@ -2,8 +2,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { readMemberPid } from '../../wizard/workspace/pid-files.js';
+import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
-import { until } from '../support/until.js';
 
 test('a member whose data folder was emptied does not outvote a write that it had acknowledged', async (t) => {
   t.timeout(180_000);

@@ -1,15 +1,14 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { folderOf, issue, makeAuthority } from '../cluster/tls/certificates.js';
 import { freePort } from '../support/ports.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 
-const run = promisify(execFile);
 const patienceMs = 60_000;
 
 export interface Server {
@@ -127,7 +126,7 @@ export class GrowingCluster {
 
   async #etcdctlAt(endpoints: readonly string[], ...args: readonly string[]): Promise<string> {
     const env = { PATH: process.env.PATH, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints.join() };
-    return (await run('etcdctl', args, { env })).stdout;
+    return (await execute('etcdctl', args, { env })).stdout;
   }
 
   async #placeFor() {

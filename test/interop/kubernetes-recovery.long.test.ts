@@ -1,16 +1,15 @@
 // A real API server keeps running while its store is recovered from a member that lags.
 
-import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
 import { stopMembers } from '../../wizard/runtime/local/member-process.js';
-import { temporaryFolder } from '../support/certificates.js';
-import { judge } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.js';
 import type { TestCluster } from '../support/local-cluster.js';
 import { prepared } from '../support/prepared-cluster.js';
+import { execute } from '../support/programs.js';
+import { judge } from '../support/required-tools.js';
 import { startApiServer } from './api-server.js';
 
 const maps = '/api/v1/namespaces/default/configmaps';
@@ -31,7 +30,7 @@ async function startKubernetes(
   t: ExecutionContext,
   { at, members }: TestCluster,
 ): Promise<(...args: string[]) => Promise<string>> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const { url, token, caFile, stop } = await startApiServer(folder, {
     endpoints: members.map(({ clientPort }) => `127.0.0.1:${clientPort}`),
     ca: at('users/root/ca.crt'),
@@ -45,8 +44,7 @@ async function startKubernetes(
     `--token=${token}`,
     `--cache-dir=${folder}`,
   ];
-  return async (...args) =>
-    (await promisify(execFile)('kubectl', [...connection, ...args], { timeout: 30_000 })).stdout;
+  return async (...args) => (await execute('kubectl', [...connection, ...args], { timeout: 30_000 })).stdout;
 }
 
 for (const engine of engineNames)

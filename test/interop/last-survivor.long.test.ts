@@ -5,8 +5,9 @@ import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
+import { appliedCluster, type TestCluster } from '../support/local-cluster.js';
 import { judge } from '../support/required-tools.js';
-import { appliedCluster, eventually, type TestCluster } from '../support/local-cluster.js';
+import { eventually } from '../support/wait.js';
 
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 

@@ -8,11 +8,11 @@ import { Backend, Kv } from '../../cluster/store/index.js';
 import type { Member } from '../../wizard/plan/plan.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { put } from '../cluster/store/operations.js';
-import { judge } from '../support/required-tools.js';
 import { freePorts } from '../support/ports.js';
-import { LocalCluster } from './local-cluster.js';
 import { releasedMain } from '../support/released.js';
-import { until } from '../support/until.js';
+import { judge } from '../support/required-tools.js';
+import { until } from '../support/wait.js';
+import { LocalCluster } from './local-cluster.js';
 
 const { serial } = judge('etcdctl');
 const forced = { ETCD_FORCE_NEW_CLUSTER: 'true' };

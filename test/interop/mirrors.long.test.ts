@@ -5,8 +5,8 @@ import test from 'ava';
 import { keysWithPrefix } from '#cluster';
 import { kitFiles } from '../../wizard/workspace/layout.js';
 import { judge } from '../support/required-tools.js';
+import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
-import { until } from '../support/until.js';
 
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
 // conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf

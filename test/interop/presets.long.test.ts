@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { patroniSettings } from '#templates';
-import { judge } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.js';
+import { plannedCluster, rootClient } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
 import { startProgram } from '../support/programs.js';
+import { judge } from '../support/required-tools.js';
 import { inKit, shell } from '../support/shell.js';
-import { temporaryFolder } from '../support/folders.js';
+import { eventually } from '../support/wait.js';
 import { done, jsonOf } from '../wizard/portal/kits.js';
-import { eventually, plannedCluster, rootClient } from '../support/local-cluster.js';
 
 async function withPreset(
   t: ExecutionContext,

@@ -1,18 +1,17 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { startOurs, startTheirs } from '../differential/servers.js';
+import { execute } from '../support/programs.js';
 import { judge } from '../support/required-tools.js';
 
 // Two clients that others wrote in another language, one over gRPC and one over the JSON gateway.
 
-const run = promisify(execFile);
 /** Debian's, which sees Debian's packages. */
 const python = '/usr/bin/python3';
 
 async function answersTo(script: string, url: string): Promise<readonly string[]> {
   const file = fileURLToPath(new URL(`../../../test/interop/python/${script}`, import.meta.url));
-  const { stdout } = await run(python, [file, new URL(url).port], { timeout: 60_000 });
+  const { stdout } = await execute(python, [file, new URL(url).port], { timeout: 60_000 });
   // With ports and times in it.
   return stdout.split('\n').filter((line) => !line.includes('debug_error_string'));
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { begin, down } from '../../bench/clusters.js';
 import { reconnectClients } from '../../bench/reconnecting.js';
-import { onLinux } from '../support/required-tools.js';
 import { temporaryFolder } from '../support/folders.js';
+import { onLinux } from '../support/required-tools.js';
 
 onLinux.serial('1,000 clients that connect at once cause no election, and connected clients are served', async (t) => {
   t.timeout(600_000);

@@ -1,17 +1,15 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/certificates.js';
 import { issue, makeAuthority } from '../cluster/tls/certificates.js';
 import { Revocations } from '../cluster/tls/revocations.js';
-import { judge } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
+import { execute } from '../support/programs.js';
+import { judge } from '../support/required-tools.js';
 import { briefly, engines, etcdctl, retryUntil, startMember } from './single-member.js';
-
-const run = promisify(execFile);
 
 interface Certificate {
   readonly ca: string;
@@ -21,7 +19,7 @@ interface Certificate {
 
 /** A member with a revocation list, and an https port for probes. */
 async function start(t: ExecutionContext, program: string, args: readonly string[], more: readonly string[]) {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const pki = join(folder, 'pki');
   mkdirSync(pki);
   const authority = makeAuthority(pki);
@@ -57,7 +55,8 @@ async function start(t: ExecutionContext, program: string, args: readonly string
 }
 
 const health = async (port: number, { ca, cert, key }: Certificate): Promise<string> =>
-  (await run('curl', ['-sS', '--cacert', ca, '--cert', cert, '--key', key, `https://127.0.0.1:${port}/health`])).stdout;
+  (await execute('curl', ['-sS', '--cacert', ca, '--cert', cert, '--key', key, `https://127.0.0.1:${port}/health`]))
+    .stdout;
 
 for (const [name, program, args] of engines) {
   judge('etcd', 'etcdctl', 'curl').test(

@@ -1,9 +1,9 @@
 import test from 'ava';
 import { version } from '../../wizard/version.js';
 import { quorate } from '../support/quorate.js';
+import { type Release, releasedMain } from '../support/released.js';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
-import { type Release, releasedMain } from '../support/released.js';
 import { Writers } from './writers.js';
 
 export const rollingUpgrade = test.macro<[commit: Release, release: string]>({

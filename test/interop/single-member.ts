@@ -1,13 +1,11 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { TlsFiles } from '../support/certificates.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-
-const run = promisify(execFile);
 
 /** One member of either engine takes the same flags. */
 export const engines: readonly (readonly [name: string, program: string, args: readonly string[]])[] = [
@@ -37,7 +35,7 @@ export async function etcdctl(port: number, files: Partial<TlsFiles>, ...words: 
   const { ca, cert, key } = files;
   const own = cert === undefined ? [] : [`--cert=${cert}`, `--key=${key}`];
   const args = [`--endpoints=https://127.0.0.1:${port}`, `--cacert=${ca}`, ...own, ...words];
-  const { stdout } = await run('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } });
+  const { stdout } = await execute('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } });
   return stdout;
 }
 

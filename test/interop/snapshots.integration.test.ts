@@ -1,13 +1,12 @@
-import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
-import { judge } from '../support/required-tools.js';
 import { mountNamespace, withMountNamespace } from '../support/mounts.js';
+import { execute } from '../support/programs.js';
 import { type Ended, main, runHere, start } from '../support/quorate.js';
+import { judge } from '../support/required-tools.js';
 import { LocalCluster } from './local-cluster.js';
 
 // conformance: Maintenance.Snapshot Maintenance.HashKV
@@ -206,7 +205,7 @@ withMountNamespace('etcd').serial(
       "$1" "$2" snapshot restore "$4" --data-dir "$0/data" >&2; echo "restore: $?"
       ls -A "$0"`;
     const args = [...mountNamespace, 'sh', '-c', script, small, process.execPath, main, ours.dir, file('back.db')];
-    const { stdout, stderr } = await promisify(execFile)('unshare', args);
+    const { stdout, stderr } = await execute('unshare', args);
     t.is(stdout, 'save: 1\nrestore: 1\n', stderr);
     t.regex(stderr, /error: .*x\.db can't be written: no space left on the device\nhint: free some/);
     t.regex(stderr, /error: no space left for .*data\nhint: free disk space there/);

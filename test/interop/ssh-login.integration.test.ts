@@ -6,10 +6,10 @@ import { quoteShell } from '#templates';
 import type { WizardError } from '../../wizard/errors/errors.js';
 import { connectAllOrThrow } from '../../wizard/runtime/ssh/connect.js';
 import { withSshPool } from '../../wizard/runtime/ssh/ssh-pool.js';
+import { plannedCluster } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
 import { main } from '../support/quorate.js';
 import { answer, openPane, type Pane } from '../support/tmux.js';
-import { plannedCluster } from '../support/local-cluster.js';
 import { passphrase, startSshd, withSshd } from './sshd.js';
 
 function logIn(ssh: { config: string; key?: string }, ...destinations: readonly string[]): Promise<void> {

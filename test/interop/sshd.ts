@@ -4,9 +4,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/certificates.js';
-import { asRoot } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
+import { asRoot } from '../support/required-tools.js';
 
 export const withSshd = asRoot('sshd', 'ssh', 'unshare', 'tmux');
 export const passphrase = 'open sesame';
@@ -59,7 +59,7 @@ mkdir -m 755 /run/sshd
 exec "$(command -v sshd)" -D -e -f "$PWD/sshd_config"`;
 
 export async function startSshd(t: ExecutionContext): Promise<Sshd> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   chmodSync(folder, 0o755);
   const port = await freePort();
   const at = (name: string): string => join(folder, name);

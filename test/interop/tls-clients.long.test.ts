@@ -4,15 +4,16 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
-import { judge } from '../support/required-tools.js';
 import { keyTypesIn } from '../support/keys.js';
+import { copyOut } from '../support/kit-copies.js';
+import { plannedCluster } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
 import { startProgram } from '../support/programs.js';
+import { judge } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
 import { shell } from '../support/shell.js';
-import { copyOut } from '../support/kit-copies.js';
+import { eventually } from '../support/wait.js';
 import { done } from '../wizard/portal/kits.js';
-import { eventually, plannedCluster } from '../support/local-cluster.js';
 import { startApiServer } from './api-server.js';
 
 interface Site {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { judge } from '../support/required-tools.js';
 import { appliedCluster } from '../support/local-cluster.js';
+import { judge } from '../support/required-tools.js';
 import { credentialsOf } from './clients.js';
 import { etcdctl, etcdctlWithRetries } from './etcdctl.js';
 import type { Site } from './site.js';

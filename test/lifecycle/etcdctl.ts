@@ -1,4 +1,6 @@
-import { execute, type Output } from './processes.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { runUnlessRejected, wasRejected } from '../support/etcdctl.js';
+import type { Output } from './processes.js';
 import type { Site } from './site.js';
 
 /** Files and addresses with which a client connects. */
@@ -20,19 +22,6 @@ export interface Response extends Output {
 
 const deniedPattern =
   /etcdserver: (permission denied|user name not found|user name is empty|authentication failed)|authentication failed, password was given/;
-
-const count = (pattern: RegExp, text: string): number => text.match(pattern)?.length ?? 0;
-
-/**
- * Reads gRPC's debug log, because etcdctl reports every failed connection as a timeout. With TLS 1.3, a rejected certificate shows only
- * as a connection that fails after it was established.
- */
-function wasRejected(log: string): boolean {
-  if (log.includes('Connectivity change to READY')) return false;
-  // Warnings are logged twice.
-  const unreachable = count(/Error while dialing/g, log) / 2;
-  return count(/Subchannel Connectivity change to TRANSIENT_FAILURE/g, log) > unreachable;
-}
 
 function outcomeOf({ code, stderr }: Output): Outcome {
   if (code === 0) return 'allowed';
@@ -60,7 +49,7 @@ export async function etcdctl(
     `--dial-timeout=${timeoutSeconds}s`,
     `--command-timeout=${timeoutSeconds}s`,
   ];
-  const output = await execute(site.onAdminMachine('etcdctl', ...flags, ...args), {
+  const output = await runUnlessRejected(...site.onAdminMachine('etcdctl', ...flags, ...args), {
     ETCDCTL_API: '3',
     ETCDCTL_USER: credentials.login,
   });
@@ -82,6 +71,7 @@ export async function etcdctlWithRetries(
     const { outcome } = response;
     if (outcome === 'allowed' || outcome === 'denied') return response;
     if (outcome === 'rejected' && previous?.outcome === 'rejected') return response;
+    if (outcome === 'rejected') await delay(500);
     previous = response;
   }
   return previous as Response;

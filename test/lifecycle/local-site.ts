@@ -1,9 +1,9 @@
 import { mkdir, readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mayBeAlive, processIdentity } from '../../wizard/workspace/process-identity.js';
-import { until } from '../support/until.js';
 import { freePorts } from '../support/ports.js';
 import { runHere } from '../support/quorate.js';
+import { until } from '../support/wait.js';
 import { type CommandLine, digest, type Output, readTree } from './processes.js';
 import type { Installation, Site } from './site.js';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { mayBeAlive } from '../../wizard/workspace/process-identity.js';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { signInLink } from '../wizard/portal/kits.js';
 import type { TestProvider } from '../wizard/portal/provider.js';
 import type { Clients, Kit } from './clients.js';

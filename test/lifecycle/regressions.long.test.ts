@@ -1,5 +1,5 @@
-import { type Judge, judge } from '../support/required-tools.js';
 import { onServers } from '../servers/servers.js';
+import { type Judge, judge } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';

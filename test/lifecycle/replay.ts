@@ -1,5 +1,5 @@
-import type { Judge } from '../support/required-tools.js';
 import { main } from '../support/quorate.js';
+import type { Judge } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';

@@ -1,5 +1,5 @@
-import { releasedMain } from '../support/released.js';
 import { main } from '../support/quorate.js';
+import { releasedMain } from '../support/released.js';
 import { SequenceArbitrary } from './generator.js';
 import type { Engine } from './model.js';
 import { runSequence } from './run.js';
@@ -26,5 +26,6 @@ export const ownClusters = (site: SiteKind, builds: Builds): Subject<Sequence> =
   parse: parseSequence,
   format: formatSequence,
   run: (sequence) => runSequence(sequence, site, builds),
-  replayCommand: (text) => `LIFECYCLE_SITE=${site} LIFECYCLE_REPLAY='${text}' npm run test:lifecycle`,
+  replayCommand: (text) =>
+    `LIFECYCLE_SITE=${site} LIFECYCLE_REPLAY='${text}' npm test -- test/lifecycle/search.long.test.ts`,
 });

@@ -1,5 +1,5 @@
-import { judge } from '../support/required-tools.js';
 import { onServers } from '../servers/servers.js';
+import { judge } from '../support/required-tools.js';
 import { testSequence } from './replay.js';
 import { writtenSequences } from './written.js';
 

@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder, testAuthority } from '../support/certificates.js';
 import { written } from '../interop/single-member.js';
-import { until } from '../support/until.js';
+import { testAuthority } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
+import { until } from '../support/wait.js';
 
 const main = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
 
@@ -54,7 +55,7 @@ async function startMember(
   peerFlags: readonly string[],
 ): Promise<Member> {
   const { flags = [], tls = false, openFiles, node = process.execPath } = options;
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const url = await freeUrl(tls ? 'https' : 'http');
   const metricsUrl = await freeUrl('http');
   for (const [name, text] of Object.entries(options.files ?? {}))

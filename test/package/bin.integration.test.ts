@@ -1,21 +1,20 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import type { Metafile } from 'esbuild';
 import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/certificates.js';
-import { judge } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { main, quorate } from '../support/quorate.js';
+import { judge } from '../support/required-tools.js';
 
-const run = promisify(execFile);
 const top = fileURLToPath(new URL('../../../', import.meta.url));
 
 test('the version is printed without loading another file', async (t) => {
-  const alone = join(await temporaryFolder(t), 'main.js');
+  const alone = join(temporaryFolder(t), 'main.js');
   copyFileSync(main, alone);
   for (const word of ['--version', '-V', '-v', 'version']) {
     t.deepEqual(await quorate([word], '', {}, alone), { code: 0, stdout: `${version()}\n`, stderr: '' });
@@ -26,14 +25,14 @@ test('the version is printed without loading another file', async (t) => {
 test('an older Node.js gets a sentence that names the oldest one that works', async (t) => {
   const pretend = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.18.3' } })`;
   const flags = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`];
-  const { code, stderr } = await run(process.execPath, [...flags, main, 'status']).catch((error) => error);
+  const { code, stderr } = await execute(process.execPath, [...flags, main, 'status']).catch((error) => error);
   t.is(code, 1);
   t.regex(stderr, /^error: Quorate needs Node\.js 20\.19 or later, and this is v[\d.]+\n$/);
 });
 
 /** A copy of the project that can be built. */
 async function copyProject(t: ExecutionContext): Promise<string> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   for (const path of ['pki', 'cluster', 'wizard', 'templates', 'scripts', 'dist/cluster/wire', 'dist/bundle'])
     cpSync(join(top, path), join(folder, path), { recursive: true });
   for (const path of ['test', 'bench']) mkdirSync(join(folder, path));
@@ -58,7 +57,7 @@ test('a build succeeds when other processes exit while it looks for running memb
   const stale = join(folder, 'dist/bundle/stale.js');
   writeFileSync(stale, '');
   const flags = ['--import', `data:text/javascript,${encodeURIComponent(exiting)}`];
-  await run(process.execPath, [...flags, 'scripts/build.mjs'], { cwd: folder });
+  await execute(process.execPath, [...flags, 'scripts/build.mjs'], { cwd: folder });
   t.false(existsSync(stale));
 });
 
@@ -68,7 +67,7 @@ test('a build keeps the files of the last one while a program runs from them', a
   const { outputs }: Metafile = JSON.parse(readFileSync(join(top, 'dist/metafile.json'), 'utf8'));
   const isStatus = (file: string): boolean => outputs[file]?.entryPoint === 'dist/wizard/cli/commands/status.js';
   const loadedLater = join(folder, Object.keys(outputs).find(isStatus) ?? 'missing');
-  const build = () => run(process.execPath, ['scripts/build.mjs'], { cwd: folder });
+  const build = () => execute(process.execPath, ['scripts/build.mjs'], { cwd: folder });
   const status = join(folder, 'wizard/cli/commands/status.ts');
   writeFileSync(status, `${readFileSync(status, 'utf8')}\nexport const changed = true;\n`);
 

@@ -1,16 +1,15 @@
 // Runs the commands of the README and the guide as they are written, at a terminal that answers every question with yes.
 
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { temporaryFolder } from '../support/certificates.js';
-import { judge } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.js';
 import { codeBlocks } from '../support/markdown.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { judge } from '../support/required-tools.js';
 
 // In namespaces of its own: the commands use the default ports, and no member outlives them.
 const isolated = 'unshare --map-root-user --net --pid --fork --kill-child --mount-proc';
@@ -25,7 +24,7 @@ const commandsOf = (page: string): string =>
 /** @returns the screen @throws if a command fails */
 async function run(t: ExecutionContext, commands: string): Promise<string> {
   t.timeout(400_000);
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [bin, home] = [join(folder, 'bin'), join(folder, 'home')];
   for (const path of [bin, home]) await mkdir(path);
   await symlink(main, join(bin, 'quorate'));
@@ -37,7 +36,7 @@ async function run(t: ExecutionContext, commands: string): Promise<string> {
   };
   const script = `stty cols 200 rows 50\nip link set lo up\n${commands}`;
   const command = `${isolated} sh -ec ${quoteShell(script)}`;
-  const running = promisify(execFile)('script', ['-qec', command, '/dev/null'], {
+  const running = execute('script', ['-qec', command, '/dev/null'], {
     cwd: home,
     env,
     timeout: 360_000,

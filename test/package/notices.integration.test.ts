@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { quorate } from '../support/quorate.js';
 
 const read = (...path: readonly string[]): string => readFileSync(join(...path), 'utf8');
@@ -30,9 +29,9 @@ test('every bundled package is in the SBOM, and in the notices with its license 
 });
 
 test('a release has the notices, the licenses of Node.js and of its packages, and an SBOM of all', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   t.is((await quorate(['program', join(folder, 'q.tar.gz')])).code, 0);
-  await promisify(execFile)('tar', ['-xzf', 'q.tar.gz'], { cwd: folder });
+  await execute('tar', ['-xzf', 'q.tar.gz'], { cwd: folder });
   const home = join(folder, 'opt/quorate', version());
   t.regex(read(home, 'THIRD_PARTY_NOTICES.txt'), /^zod /m);
   t.regex(read(home, 'NODE_LICENSE.txt'), /Node\.js/);

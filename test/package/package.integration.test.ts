@@ -1,33 +1,33 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { appliedCluster } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
-import { appliedCluster, eventually } from '../support/local-cluster.js';
+import { execute } from '../support/programs.js';
+import { eventually } from '../support/wait.js';
 
-const run = promisify(execFile);
 const top = fileURLToPath(new URL('../../../', import.meta.url));
 const installedKilobytesMax = 55_000;
 
 /** An empty folder in which the packed package was installed, as people install it. */
 async function installed(t: ExecutionContext): Promise<string> {
-  const folder = await temporaryFolder(t);
-  const { stdout } = await run('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: top });
+  const folder = temporaryFolder(t);
+  const { stdout } = await execute('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: top });
   const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--omit=dev'];
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const install = ['install', ...flags, join(folder, stdout.trim())];
   // Set by .ci/isolated.
   const network = process.env.QUORATE_REGISTRY_NETWORK;
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.QUORATE_REGISTRY_CA_CERTS };
-  if (network === undefined) await run('npm', install, { cwd: folder });
-  else await run('nsenter', [`--net=${network}`, 'npm', ...install], { cwd: folder, env });
+  if (network === undefined) await execute('npm', install, { cwd: folder });
+  else await execute('nsenter', [`--net=${network}`, 'npm', ...install], { cwd: folder, env });
   return folder;
 }
 
@@ -96,9 +96,9 @@ async function checkExamples(t: ExecutionContext, folder: string): Promise<void>
   const cluster = await appliedCluster(t);
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
-  await run(join(folder, 'node_modules/.bin/quorate'), ['user', 'request', 'batch'], { cwd: folder });
+  await execute(join(folder, 'node_modules/.bin/quorate'), ['user', 'request', 'batch'], { cwd: folder });
   const args = ['-c', '. "$0" && exec "$1" examples.js', cluster.at('users/root/root.env'), process.execPath];
-  const { stdout } = await run('sh', args, { cwd: folder, timeout: 60_000 });
+  const { stdout } = await execute('sh', args, { cwd: folder, timeout: 60_000 });
   t.deepEqual(stdout.trimEnd().split('\n'), examples.match(/(?<=\/\/ prints: ).*/g));
 }
 
@@ -128,7 +128,9 @@ test('packages with native code have the exact versions of the lock file', (t) =
   const declared = { ...dependencies, ...optionalDependencies };
   const locked = Object.entries<LockedPackage>(read('package-lock.json').packages);
   const native = locked.filter(([path, entry]) => path !== '' && !entry.dev && hasNativeCode(entry));
-  for (const [path, { version }] of native) t.is(declared[path.replace('node_modules/', '')], version, path);
+  // The install script of protobufjs only prints a notice.
+  for (const [path, { version }] of native.filter(([each]) => !each.endsWith('/protobufjs')))
+    t.is(declared[path.replace('node_modules/', '')], version, path);
 });
 
 test('the packed package is small, passes publint, and works as a typed library as documented', async (t) => {
@@ -175,10 +177,10 @@ test('the packed package is small, passes publint, and works as a typed library 
     'program.ts',
     'examples.ts',
   ];
-  const compiled = await run(process.execPath, [tsc, ...flags], { cwd: folder }).catch((error) => error);
+  const compiled = await execute(process.execPath, [tsc, ...flags], { cwd: folder }).catch((error) => error);
   t.is(compiled.stdout, '');
   const url = await startMember(t, folder);
-  const { stdout } = await run(process.execPath, ['program.js', url], { cwd: folder });
+  const { stdout } = await execute(process.execPath, ['program.js', url], { cwd: folder });
   t.regex(stdout, /^-----BEGIN CERTIFICATE-----[\s\S]*\n\[Unit\]\nDescription=a member\n[\s\S]*\nvalue: world\ncode: /);
   await checkExamples(t, folder);
 });

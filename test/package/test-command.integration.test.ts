@@ -1,16 +1,15 @@
-import { execFile } from 'node:child_process';
 import { cp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 
 const sources = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench', 'scripts'];
 const settings = ['package.json', 'tsconfig.json', 'package-lock.json', 'ava.config.js'];
 
 test('npm test runs files on the current source, and resumes with those that have not passed', async (t) => {
   t.timeout(300_000);
-  const clone = await temporaryFolder(t);
+  const clone = temporaryFolder(t);
   // Other test files write to dist/test meanwhile.
   for (const path of [...sources, ...settings, 'dist'])
     await cp(path, join(clone, path), { recursive: true, filter: (each) => each !== 'dist/test' });
@@ -18,12 +17,12 @@ test('npm test runs files on the current source, and resumes with those that hav
   const source = join(clone, 'wizard/cli/wrap.ts');
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
   const npmTest = (...args: string[]) =>
-    promisify(execFile)('npm', ['test', '--', ...args], { cwd: clone }).then(
+    execute('npm', ['test', '--', ...args], { cwd: clone }).then(
       ({ stdout }) => ({ code: 0, printed: stdout }),
       ({ code, stdout, stderr }) => ({ code, printed: `${stdout}${stderr}` }),
     );
 
-  const fileByFile = ['--suite=release', 'test/wizard/cli/wrap.integration.test.ts', 'test/cluster/driver/turns.test.ts'];
+  const fileByFile = ['--suite=long', 'test/wizard/cli/wrap.integration.test.ts', 'test/cluster/driver/turns.test.ts'];
   const broken = await npmTest(...fileByFile);
   t.is(broken.code, 1, broken.printed);
   t.regex(broken.printed, /\d+ tests failed.*1 passed now, 0 earlier, 1 failed/s);
@@ -38,8 +37,8 @@ test('npm test runs files on the current source, and resumes with those that hav
   t.is(await compiledAt(), before, 'an unchanged file keeps its output');
 
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
-  const options = { cwd: clone, env: { ...process.env, TESTS: undefined } };
-  const direct = await promisify(execFile)('npx', ['ava', 'test/wizard/cli/wrap.integration.test.ts'], options).catch(
+  const options = { cwd: clone, env: { ...process.env, SUITES: undefined } };
+  const direct = await execute('npx', ['ava', 'test/wizard/cli/wrap.integration.test.ts'], options).catch(
     (error) => error,
   );
   t.regex(direct.stdout, /\d+ tests failed/);

@@ -4,8 +4,8 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { type Issued, type KeyType, writeKeyPair } from '#pki';
-import { judge } from '../support/required-tools.js';
 import { freePort } from '../support/ports.js';
+import { judge } from '../support/required-tools.js';
 import { startServing } from './handshakes.js';
 import { ask, type Bench, bench } from './setting.js';
 

@@ -1,20 +1,17 @@
-import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { type Authority, createAuthority, type Issued, type IssueRequest, type KeyType } from '#pki';
+import { execute } from '../support/programs.js';
 
 export const now = new Date('2030-06-15T12:00:00Z');
 export const later = (days: number, from: Date = now): Date => new Date(from.getTime() + days * 86_400_000);
 
-const run = promisify(execFile);
-
 /** A program's stdout and stderr together; its refusal is an answer too. */
 export async function ask(program: string, ...args: string[]): Promise<string> {
   try {
-    const { stdout, stderr } = await run(program, args);
+    const { stdout, stderr } = await execute(program, args);
     return stdout + stderr;
   } catch (error) {
     const { stdout = '', stderr = String(error) } = error as { stdout?: string; stderr?: string };

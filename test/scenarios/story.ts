@@ -1,9 +1,8 @@
 import { index, memberId } from '../../cluster/numbers.js';
+import { bytes } from '../cluster/raft/bytes.js';
 import { type Packet, SimulatedCluster } from '../cluster/raft/simulated-cluster.js';
 import type { SimulatedMember } from '../cluster/raft/simulated-member.js';
 import { logText, messageText, readyLines, statusLines } from './words.js';
-
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /**
  * Plays a story: a command in, what comes of it out. After each command every member that is up does what it can without news

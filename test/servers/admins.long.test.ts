@@ -1,16 +1,13 @@
 // Several administrators share a cluster, as docs/how-to/administrators.md describes.
 
-import { execFile } from 'node:child_process';
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-
-const execute = promisify(execFile);
 
 onServers.test(
   "upkeep survives a colleague's changes, and a removed administrator reads no later backup",
@@ -19,7 +16,7 @@ onServers.test(
     const booted = withCommandHost(t, await bootServers(t, 1));
     const [host] = booted.servers;
     const createAdmin = async (name: string) => {
-      const [identity, keyFile] = [await generateX25519Identity(), join(await temporaryFolder(t), 'key.txt')];
+      const [identity, keyFile] = [await generateX25519Identity(), join(temporaryFolder(t), 'key.txt')];
       await writeFile(keyFile, `${identity}\n`, { mode: 0o600 });
       const entry = `{ name: ${name}, key: ${await identityToRecipient(identity)} }`;
       return { ...(await adminIn(t, booted)), identity, keyFile, entry };

@@ -1,19 +1,17 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { findInPath } from '../../wizard/util/find-in-path.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { opensslFiles } from '../support/hand-made-etcd.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { type Admin, adminIn } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
-
-const execute = promisify(execFile);
 
 interface SetUp extends Admin {
   etcdctl(...words: readonly string[]): Promise<string>;
@@ -22,7 +20,7 @@ interface SetUp extends Admin {
 /** Three members as somebody made them, with users, and their plan. */
 async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<SetUp> {
   const { servers, admin } = booted;
-  const made = await temporaryFolder(t);
+  const made = temporaryFolder(t);
   const names = servers.map(({ address }) => `IP:${address}`).join(',');
   await opensslFiles(made, { server: `${names},IP:127.0.0.1`, root: 'DNS:root', app: 'DNS:app' });
   const cluster = servers.map(({ name, address }) => `${name}=https://${address}:2380`).join(',');

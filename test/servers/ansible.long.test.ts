@@ -1,10 +1,9 @@
 // The playbook of docs/how-to/automation.md.
 
-import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { engineNames } from '../../wizard/plan/values.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
@@ -27,7 +26,7 @@ for (const engine of engineNames)
         await done('deploy', '--script', join(dir, 'scripts'), ...programOf(engine));
         const settings = `PATH=${dir}:$PATH LC_ALL=C.UTF-8 ANSIBLE_HOME=${dir}/ansible ANSIBLE_SSH_ARGS=-C`;
         const line = `cd ${dir} && ${settings} ansible-playbook -i hosts store.yaml ${options} </dev/null >log 2>&1; cat log; rm -r scripts`;
-        const { stdout } = await promisify(execFile)(...booted.admin('sh', '-c', line));
+        const { stdout } = await execute(...booted.admin('sh', '-c', line));
         t.is(stdout.match(/ok=2 .* failed=0/g)?.length, 3, stdout);
         await done('bootstrap');
       }

@@ -6,7 +6,7 @@ import { Cluster } from '../edits/cluster.js';
 import { add, set } from '../edits/edit.js';
 import { checkOneCluster, clientUrl, oldKit, quotas, request, servedCertificate } from '../edits/observe.js';
 import { applyLive, checkConverged, startCluster } from '../edits/run.js';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { onServersWith } from './servers.js';
 
 const tools = onServersWith('etcdctl', 'curl', 'openssl', 'ss');

@@ -1,17 +1,16 @@
 // Boots the servers that servers.ts describes. It does not load AVA, so that scripts can use it too.
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 
-const execute = promisify(execFile);
 export const bootTimeoutMs = 60_000;
 export const script = fileURLToPath(new URL('../../../test/servers/containers.sh', import.meta.url));
 
@@ -144,7 +143,7 @@ export async function bootServers<Count extends number>(
   t: Pick<ExecutionContext, 'teardown'>,
   count: Count,
 ): Promise<Servers<Count>> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   await execute('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
   await writeFile(join(folder, 'hosts'), hostsFile(count));
   await writeFile(join(folder, 'ssh_config'), sshConfig(folder));

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.js';

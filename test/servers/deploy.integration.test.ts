@@ -1,11 +1,8 @@
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { until } from '../support/until.js';
+import { execute } from '../support/programs.js';
+import { until } from '../support/wait.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
-
-const execute = promisify(execFile);
 
 /** The serial of the certificate that a member shows. */
 async function servedSerial({ admin }: Pick<Servers<1>, 'admin'>, address: string): Promise<string> {

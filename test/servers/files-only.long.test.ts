@@ -1,22 +1,19 @@
-import { execFile } from 'node:child_process';
 import { appendFile, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { releasedMain } from '../support/released.js';
-import { until } from '../support/until.js';
 import { commandsUnder } from '../support/markdown.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { releasedMain } from '../support/released.js';
+import { until } from '../support/wait.js';
 import { nodeAddress, startKubelet } from './node.js';
 import { adminAt, adminIn, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { clientOf, folderWithPlan } from './site.js';
 import { installQuorate } from './workstation.js';
-
-const execute = promisify(execFile);
 
 const dir = '/root/quorate';
 const guideFolder = `${dir}/members`;

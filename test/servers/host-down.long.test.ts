@@ -1,6 +1,6 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.js';

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
@@ -58,7 +57,7 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   await writeFile(config, usual.replace(/^ *Identit.*\n/gm, ''));
   const command = `ssh-add -q ${key} && ${process.execPath} ${main} upkeep --install --dir ${dir}`;
   // Without systemd it only prints a line for cron.
-  const { stderr } = await promisify(execFile)(
+  const { stderr } = await execute(
     ...booted.admin('unshare', '--mount', 'ssh-agent', 'sh', '-c', `mount -t tmpfs none /run && ${command}`),
   );
   t.regex(stderr, /a timer can't log in to m1 without your SSH agent/);

@@ -2,7 +2,7 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 
@@ -27,7 +27,7 @@ for (const engine of engineNames) {
     async (t) => {
       t.timeout(600_000);
       const booted = await bootServers(t, 3);
-      const bin = await temporaryFolder(t);
+      const bin = temporaryFolder(t);
       await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
       const admin: Servers<3>['admin'] = (...words) =>
         booted.admin('env', `PATH=${bin}${delimiter}${process.env.PATH}`, ...words);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
 import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers } from './servers.js';
@@ -32,7 +32,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   await node.init();
   const admin = await adminIn(t, servers);
   const { dir, quorate, done } = admin;
-  const copy = await temporaryFolder(t);
+  const copy = temporaryFolder(t);
   await node.shell(`ssh ${nodeAddress} tar -cC ${pki} . | tar -xC ${copy}`);
   const [ca, client] = [`${copy}/etcd/ca`, `${copy}/etcd/healthcheck-client`];
   const adopted = await quorate(

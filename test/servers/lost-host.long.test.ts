@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
 import { clientOf, folderWithPlan, refused } from './site.js';

@@ -1,10 +1,8 @@
-import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { switchReleaseCommand, writeReleaseFile } from '../../wizard/packaging/archive.js';
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
@@ -12,11 +10,10 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
-
-const execute = promisify(execFile);
 
 const unitOf = (engine: EngineName): string => (engine === 'etcd' ? 'etcd' : 'quorate');
 
@@ -47,7 +44,7 @@ async function installProgram(engine: EngineName, servers: readonly Server[]): P
 
 /** Makes the files of a cluster. @returns DIR */
 async function apply(t: ExecutionContext, engine: EngineName, members: readonly string[]): Promise<string> {
-  const dir = await temporaryFolder(t);
+  const dir = temporaryFolder(t);
   const plan = `version: 1
 cluster: { name: demo, engine: ${engine}, run: systemd }
 members: [${members.map((member, index) => `{ name: m${index + 1}, ${member} }`).join(', ')}]

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '#templates';
 import { engineNames } from '../../wizard/plan/values.js';
-import { eventually } from '../support/local-cluster.js';
+import { eventually } from '../support/wait.js';
 import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 import { clientOf } from './site.js';

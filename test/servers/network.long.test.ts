@@ -1,11 +1,8 @@
-import { execFile } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { execute } from '../support/programs.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';
-
-const execute = promisify(execFile);
 
 onServers.test('a deploy ends when a host gets unreachable, and names it; the next one goes on', async (t) => {
   t.timeout(600_000);

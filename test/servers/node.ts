@@ -1,18 +1,17 @@
 // A Kubernetes node in the network of the admin's machine: a real kubelet, and if wanted a control plane that kubeadm sets up.
 
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import pRetry from 'p-retry';
 import { quoteShellIfNeeded } from '#templates';
+import { execute } from '../support/programs.js';
 import { onServersWith, type Servers } from './servers.js';
 
-const execute = promisify(execFile);
 const script = fileURLToPath(new URL('../../../test/servers/kubelet.sh', import.meta.url));
 
 export const nodeAddress = '10.78.0.1';

@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
-import { until } from '../support/until.js';
+import { execute } from '../support/programs.js';
+import { until } from '../support/wait.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
@@ -117,7 +116,7 @@ for (const engine of engineNames) {
       hosts.map(({ address }) => address),
     );
 
-    await promisify(execFile)(...network.admin('ip', 'address', 'add', '10.79.0.1/16', 'dev', 'bridge'));
+    await execute(...network.admin('ip', 'address', 'add', '10.79.0.1/16', 'dev', 'bridge'));
     const moved = (fields: string): string =>
       original.replace(/host: 10\.78\.(\S+) /g, `host: 10.79.$1, ssh: 10.78.$1${fields} `);
     await editPlan(admin, () => moved(''));

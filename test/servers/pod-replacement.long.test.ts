@@ -1,12 +1,10 @@
-import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { execute } from '../support/programs.js';
 import { startKubelets } from './node.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 
-const execute = promisify(execFile);
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'etcdctl');
 
 onKubelet.test('running members of three static pods are replaced five times in a row', async (t) => {

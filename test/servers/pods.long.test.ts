@@ -1,14 +1,11 @@
-import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { execute } from '../support/programs.js';
 import { releasedMain } from '../support/released.js';
 import { nodeAddress as address, startKubelet } from './node.js';
 import { adminAt, adminIn } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 import { refused } from './site.js';
-
-const execute = promisify(execFile);
 
 /** The etcd in PATH is 3.4, without the /readyz that the kubelet asks for. */
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5');

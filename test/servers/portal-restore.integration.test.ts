@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 

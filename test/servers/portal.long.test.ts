@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { engineNames } from '../../wizard/plan/values.js';
-import { until } from '../support/until.js';
+import { until } from '../support/wait.js';
 import { adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 

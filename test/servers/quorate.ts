@@ -1,13 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import type { Servers } from './servers.js';
 
@@ -75,14 +75,14 @@ access:
 
 /** A folder of the admin's machine, without a plan. */
 export const adminIn = async (t: ExecutionContext, servers: Pick<Servers<0>, 'admin'>): Promise<Admin> =>
-  adminAt(t, servers, await temporaryFolder(t));
+  adminAt(t, servers, temporaryFolder(t));
 
 /** @param bin the release of Quorate to run */
 export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine, dir: string, bin = main): Admin {
   const quorate = async (...args: readonly string[]): Promise<Output> => {
     if (runCommand !== undefined && bin === main) return runCommand(['--dir', dir, ...args]);
     const [program, words] = admin(process.execPath, bin, '--dir', dir, ...args);
-    return promisify(execFile)(program, words).then(
+    return execute(program, words).then(
       ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),
       ({ code, stdout, stderr }) => ({ code, stdout, stderr }),
     );

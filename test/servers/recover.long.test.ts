@@ -1,23 +1,22 @@
 // Hosts and DIR are lost. The commands are those of docs/how-to/runbook.md.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
 import { Backend } from '../../cluster/store/index.js';
 import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
 import { bootServers, onServers, onServersWith, type Servers } from './servers.js';
 
-const execute = promisify(execFile);
 // Debian's rclone does not start with it.
 delete process.env.AWS_CA_BUNDLE;
 const onServersWithS3 = onServersWith('weed', 'rclone', 'age', 'age-keygen');
@@ -144,7 +143,7 @@ for (const engine of engineNames)
 
 /** SeaweedFS on the admin's machine. @returns rclone's name for a bucket */
 async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>): Promise<string> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const identity = {
     name: 'test',
     credentials: [{ accessKey: 'test', secretKey: 'test' }],
@@ -174,7 +173,7 @@ for (const engine of engineNames)
     t.timeout(900_000);
     const booted = await bootServers(t, 5);
     const [h1, h2, h3, h4, h5] = booted.servers;
-    const [bucket, home] = [await startS3(t, booted), await temporaryFolder(t)];
+    const [bucket, home] = [await startS3(t, booted), temporaryFolder(t)];
     const shell = async (line: string) => (await execute(...booted.admin('sh', '-ec', line))).stdout;
     const [key, backups] = [join(home, 'key.txt'), join(home, 'backups')];
     const recipient = (await shell(`age-keygen -o ${key}; age-keygen -y ${key}`)).trim();

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { releasedMain } from '../support/released.js';
 import { adminAt, programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
@@ -21,7 +21,7 @@ for (const engine of enginesOr('included')) {
     await adminAt(t, network, admin.dir, await releasedMain('0.1.0')).done('deploy', '--yes', ...programOf(engine));
     const app = await clientOf(t, network, admin, 'app');
 
-    const otherEtcd = join(await temporaryFolder(t), 'etcd');
+    const otherEtcd = join(temporaryFolder(t), 'etcd');
     await writeFile(otherEtcd, Buffer.concat([await readFile('/usr/bin/etcd'), Buffer.from('another build')]));
     const next = engine === 'etcd' ? ['--etcd', otherEtcd] : [];
     await copyInstaller(admin, h1, 'install.sh', ...next);

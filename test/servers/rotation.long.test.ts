@@ -1,15 +1,12 @@
-import { execFile } from 'node:child_process';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../support/certificates.js';
-import { until } from '../support/until.js';
+import { temporaryFolder } from '../support/folders.js';
 import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.js';
+import { execute } from '../support/programs.js';
+import { until } from '../support/wait.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-
-const execute = promisify(execFile);
 
 for (const engine of engineNames)
   onServers.test(
@@ -19,7 +16,7 @@ for (const engine of engineNames)
       const { servers, ...machines } = await bootServers(t, 3);
       const { dir, quorate, done } = await adminOf(t, { servers, ...machines }, engine);
       const copyKit = async (user: string): Promise<KitCopy> => {
-        const folder = await temporaryFolder(t);
+        const folder = temporaryFolder(t);
         await cp(join(dir, 'users', user), folder, { recursive: true });
         return kitIn(folder, user);
       };

@@ -1,15 +1,13 @@
-import { execFile } from 'node:child_process';
 import { readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
+import { execute } from '../support/programs.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
 import { installQuorate } from './workstation.js';
 
-const execute = promisify(execFile);
 const withSchedulers = onServersWith('crontab', 'pkcheck');
 
 /** Waits longer than `until`: a kit's timer starts up to three and a half minutes after a boot. */

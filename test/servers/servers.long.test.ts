@@ -1,8 +1,5 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { execute } from '../support/programs.js';
 import { bootServers, onServers } from './servers.js';
-
-const execute = promisify(execFile);
 
 onServers.test('test servers reach each other, and keep their disk over a power cut and a reboot', async (t) => {
   const {

@@ -45,7 +45,7 @@ function bootable(): Judge {
   return why === undefined ? programs : unavailable(`servers can't be booted here: ${why}`);
 }
 
-/** Tests that boot servers. `npm run test:interop` has the short ones; `npm run test:servers` runs all. */
+/** Tests that boot servers. `npm run test:integration` has the short ones; `npm run test:long` the others. */
 export const onServers: Judge = bootable();
 
 /** Like `onServers`, for tests that need more programs. */

@@ -1,15 +1,12 @@
-import { execFile } from 'node:child_process';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { type Admin, adminAt, adminIn } from './quorate.js';
 import type { Server, Servers } from './servers.js';
-
-const execute = promisify(execFile);
 
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'> & { readonly servers: readonly Server[] };
 
@@ -41,14 +38,14 @@ access:
 }
 
 export async function copyOf(t: ExecutionContext, network: Network, { dir }: Admin): Promise<Admin> {
-  const copy = await temporaryFolder(t);
+  const copy = temporaryFolder(t);
   await execute('cp', ['-a', `${dir}/.`, copy]);
   return adminAt(t, network, copy);
 }
 
 /** Runs etcdctl against the first server with a copy of the user's kit. Resolves to its output, or to `refused`. */
 export async function clientOf(t: ExecutionContext, network: Network, { dir }: Pick<Admin, 'dir'>, user: string) {
-  const kit = await temporaryFolder(t);
+  const kit = temporaryFolder(t);
   await execute('cp', ['-a', `${dir}/users/${user}/.`, kit]);
   const flags = [
     `--endpoints=https://${network.servers[0]?.address}:2379`,
@@ -87,6 +84,6 @@ export const stateOf = (server: Server): Promise<string> =>
     'find /etc/quorate* /etc/systemd/system -type f -exec sha256sum {} + | sort; systemctl show -p InvocationID quorate etcd',
   );
 
-/** Both engines. `npm run test:interop` has to fit into CI's time, so its longest tests use only this one. */
+/** Both engines. `npm run test:integration` has to fit into CI's time, so its longest tests use only this one. */
 export const enginesOr = (inCi: EngineName): readonly EngineName[] =>
-  ['interop', 'ci'].includes(process.env.TESTS ?? '') ? [inCi] : engineNames;
+  process.env.SUITES?.includes('integration') ? [inCi] : engineNames;

@@ -2,7 +2,7 @@ import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { engineNames } from '../../wizard/plan/values.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { eventually, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers } from './servers.js';
@@ -100,7 +100,7 @@ for (const engine of engineNames)
     t.not((await quorate('doctor', join(dir, 'kubernetes/statefulset.yaml'))).code, 1);
     await done('snapshot', 'save', join(dir, 'backup.db'));
 
-    await withSlowKubectl(await temporaryFolder(t), () => done('status'));
+    await withSlowKubectl(temporaryFolder(t), () => done('status'));
 
     const other = await adminIn(t, servers);
     await writeFile(join(other.dir, 'quorate.yaml'), planOf(engine));

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
 import { findInPath } from '../../wizard/util/find-in-path.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { OpensslCa } from '../support/openssl-ca.js';
 import { main } from '../support/quorate.js';
 import { openPane } from '../support/tmux.js';
@@ -23,7 +23,7 @@ async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<Takeov
   const booted = count === 1 ? await bootServers(t, 1) : await bootServers(t, 3);
   const { servers } = booted;
   const [first] = servers;
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [ca, other] = [new OpensslCa(join(folder, 'ca')), new OpensslCa(join(folder, 'other'), 'other-ca')];
   const names = servers.map(({ name, address }) => `DNS:${name},IP:${address}`).join(',');
   ca.issue('server', { names: `${names},IP:${secondAddress},IP:127.0.0.1` });

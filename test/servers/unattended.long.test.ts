@@ -1,19 +1,17 @@
 // The nine years end today, so that the last checks run with real clocks and unchanged programs.
 
-import { execFile } from 'node:child_process';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { eventually } from '../support/local-cluster.js';
+import { eventually } from '../support/wait.js';
 import { bootServers, onServersWith } from './servers.js';
 import { fakeTimeVariables, shiftGoProgram, shiftServerClock } from './shifted-clock.js';
 
-const execute = promisify(execFile);
 const stepDays = 330;
 const firstDay = 10 * stepDays;
 
@@ -21,7 +19,7 @@ for (const engine of engineNames)
   onServersWith('faketime').serial(`${engine}: a default cluster works for nine years without DIR`, async (t) => {
     t.timeout(1_800_000);
     const { servers, admin } = await bootServers(t, 3);
-    const home = await temporaryFolder(t);
+    const home = temporaryFolder(t);
     const unit = serviceName({ engine });
     const onHosts = (command: string): Promise<string[]> => Promise.all(servers.map((host) => host.run(command)));
     let clock: Readonly<Record<string, string>> = {};

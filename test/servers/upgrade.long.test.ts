@@ -1,24 +1,21 @@
-import { execFile } from 'node:child_process';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/archive.js';
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { underLoad } from './under-load.js';
-
-const execute = promisify(execFile);
 
 const newerVersion = '99.0.0';
 
 /** Two installations of Quorate on the admin's machine, as its archive makes them. They differ in their version only. */
 async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string, archive: string]> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const archive = join(folder, 'program.tar.gz');
   await writeReleaseFile(archive, ownPlatform());
   await execute('tar', ['-xzf', archive, '-C', folder]);

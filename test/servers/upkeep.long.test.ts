@@ -1,15 +1,12 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { eventually } from '../support/local-cluster.js';
 import { writeState } from '../support/state.js';
+import { eventually } from '../support/wait.js';
 import { bootServers, onServers, type Server } from './servers.js';
-
-const execute = promisify(execFile);
 
 onServers.test('renewed certificates reach hosts or are reported, and a timer saves backups', async (t) => {
   t.timeout(180_000);

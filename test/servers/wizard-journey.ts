@@ -1,7 +1,7 @@
 import type { ExecutionContext } from 'ava';
 import { defaultEtcdVersion } from '../../wizard/engine/etcd-versions.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../support/certificates.js';
+import { temporaryFolder } from '../support/folders.js';
 import { choose } from '../support/tmux.js';
 import { writeEtcdMirror } from '../wizard/packaging/etcd-mirror.js';
 import { bootServers } from './servers.js';
@@ -34,7 +34,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], keyPassphrase)]);
   await laptop.run(`printf 'Host db3\\n  HostName ${h3.address}\\n' >/home/admin/.ssh/config`);
   if (engine === 'etcd') {
-    const mirror = await temporaryFolder(t);
+    const mirror = temporaryFolder(t);
     writeEtcdMirror(mirror, defaultEtcdVersion);
     await serveOnNetwork(t, booted, 'python3', '-u', '-m', 'http.server', '--directory', mirror, '80');
   }

@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { choose } from '../support/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
@@ -151,7 +150,7 @@ onServersWith('dpkg-deb').test('root installs a service from the Debian package,
     servers: [server],
     admin,
   } = await bootServers(t, 1);
-  await promisify(execFile)(...admin(process.execPath, main, 'program', join(server.disk, 'srv/quorate.deb')));
+  await execute(...admin(process.execPath, main, 'program', join(server.disk, 'srv/quorate.deb')));
   await copyFile('/usr/bin/etcd', join(server.disk, 'srv/etcd'));
   await server.run('dpkg-deb --fsys-tarfile /srv/quorate.deb | tar -xC / && rm /usr/bin/ssh /usr/bin/sudo');
   t.regex(await server.run('quorate init localhost --etcd /srv/etcd --name solo --yes 2>&1'), /solo is running/);

@@ -1,19 +1,17 @@
 // A user at a terminal of 80 columns, on a booted machine with Quorate installed and the stock ssh.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { answer, openPane, type Pane } from '../support/tmux.js';
 import type { Server, Servers } from './servers.js';
 
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'>;
-
-const execute = promisify(execFile);
 
 /** For a deployment on a busy machine. */
 export const slowMs = 240_000;

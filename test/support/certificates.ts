@@ -1,8 +1,7 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type Authority, createAuthority } from '../../pki/index.js';
+import { temporaryFolder } from './folders.js';
 
 /** PEM, as a TLS client or server takes it. */
 export interface TlsFiles {
@@ -18,17 +17,10 @@ export interface TestAuthority {
   client(commonName: string): Promise<TlsFiles>;
 }
 
-/** A folder that is gone after the test. */
-export async function temporaryFolder(t: Pick<ExecutionContext, 'teardown'>): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-test-'));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 /** An authority of this test's own, made by our own pki wing. */
 export async function testAuthority(t: ExecutionContext): Promise<TestAuthority> {
   const now = new Date();
-  const folder = join(await temporaryFolder(t), 'pki');
+  const folder = join(temporaryFolder(t), 'pki');
   const authority = await createAuthority({ folder, commonName: 'test ca', keyType: 'ecdsa-p256', days: 2, now });
   const ca = authority.certificate.pem;
   return {

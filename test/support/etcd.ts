@@ -1,14 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { type TestAuthority, temporaryFolder } from './certificates.js';
+import type { TestAuthority } from './certificates.js';
+import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
-
-const run = promisify(execFile);
+import { execute } from './programs.js';
 
 async function tlsFlags(folder: string, authority: TestAuthority): Promise<string[]> {
   const { ca, cert, key } = await authority.server();
@@ -34,7 +33,7 @@ export async function startEtcd(
   snapshot?: string,
   more: readonly string[] = [],
 ): Promise<RealEtcd> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const dataFolder = join(folder, 'data');
   const [port, peerPort] = [await freePort(), await freePort()];
   const endpoint = `${authority ? 'https' : 'http'}://127.0.0.1:${port}`;
@@ -49,7 +48,7 @@ export async function startEtcd(
     '--initial-cluster',
     `judge=${peer}`,
   ];
-  if (snapshot !== undefined) await run('etcdctl', ['snapshot', 'restore', snapshot, ...identity]);
+  if (snapshot !== undefined) await execute('etcdctl', ['snapshot', 'restore', snapshot, ...identity]);
   const flags = [
     ...identity,
     '--log-level',

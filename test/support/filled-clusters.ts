@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import type { Ended } from './quorate.js';
 import type { TestCluster } from './local-cluster.js';
+import { execute } from './programs.js';
+import type { Ended } from './quorate.js';
 
 export const engines = ['included', 'etcd'] as const;
 
@@ -21,7 +20,7 @@ export type Etcdctl = (...args: readonly string[]) => Promise<string>;
 export const etcdctlWith =
   (flags: readonly string[]): Etcdctl =>
   (...args) =>
-    promisify(execFile)('etcdctl', [...flags, ...args], {
+    execute('etcdctl', [...flags, ...args], {
       env: { ...process.env, ETCDCTL_API: '3' },
       timeout: 30_000,
     }).then(

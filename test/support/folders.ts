@@ -5,7 +5,7 @@ import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
 
 /** A folder of the test's own, gone when it ends. */
-export function temporaryFolder(t: ExecutionContext): string {
+export function temporaryFolder(t: Pick<ExecutionContext, 'teardown'>): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   return folder;

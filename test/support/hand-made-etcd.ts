@@ -1,15 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from './certificates.js';
+import { temporaryFolder } from './folders.js';
 import { freePorts } from './ports.js';
+import { execute } from './programs.js';
 
 // An etcd as people set it up without Quorate: a CA and certificates by openssl, and members that somebody starts.
-
-const execute = promisify(execFile);
 
 /** Makes ca.crt and ca.key, and a certificate with these names for each common name. */
 export async function opensslFiles(folder: string, certificates: Readonly<Record<string, string>>): Promise<void> {
@@ -58,7 +56,7 @@ export interface HandMadeOptions {
 
 /** Three members on this machine, whose users and roles are left to the test. */
 export async function handMadeEtcd(t: ExecutionContext, { asks }: HandMadeOptions): Promise<HandMade> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const names = 'DNS:localhost,DNS:etcd.example.org,DNS:*.example.net,IP:127.0.0.1';
   await opensslFiles(folder, { server: names, root: 'DNS:root' });
   const ports = await freePorts(6);

@@ -1,13 +1,11 @@
-import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import type { Ended } from './quorate.js';
+import { runUnlessRejected } from './etcdctl.js';
 import type { TestCluster } from './local-cluster.js';
-
-const execute = promisify(execFile);
+import { execute } from './programs.js';
+import type { Ended } from './quorate.js';
 
 /** The files of a client, outside DIR. */
 export interface KitCopy {
@@ -44,9 +42,9 @@ export async function canWrite(
       `--cert=${cert}`,
       `--key=${key}`,
     ];
-    const args = [...connection, '--dial-timeout=4s', '--command-timeout=4s', 'put', '/app/key', 'value'];
-    const written = await execute('etcdctl', args, { env: { ...process.env, ...environment } }).catch(() => undefined);
-    if (written === undefined) return false;
+    const args = [...connection, '--debug', '--dial-timeout=4s', '--command-timeout=4s', 'put', '/app/key', 'value'];
+    const { code } = await runUnlessRejected('etcdctl', args, environment);
+    if (code !== 0) return false;
   }
   return true;
 }

@@ -1,7 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import type { KeyType } from '#pki';
@@ -9,25 +8,9 @@ import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
 import { mayBeAlive } from '../../wizard/workspace/process-identity.js';
-import { freePort } from './ports.js';
 import { temporaryFolder } from './folders.js';
+import { freePort } from './ports.js';
 import { type Ended, quorate, type Running, runHere, start } from './quorate.js';
-
-const waitMs = 45_000;
-
-/** Polls until `look` finds something. */
-export async function eventually<Found>(
-  what: string,
-  look: () => Found | undefined | Promise<Found | undefined>,
-): Promise<Found> {
-  const deadline = Date.now() + waitMs;
-  for (;;) {
-    const found = await look();
-    if (found !== undefined) return found;
-    if (Date.now() > deadline) throw new Error(`not within ${waitMs} ms: ${what}`);
-    await delay(20);
-  }
-}
 
 /** False for a zombie, too: who has lost its parent waits for an init that may take its time. */
 export const isAlive = (pid: number): boolean => mayBeAlive({ pid, host: hostname(), started: '' });

@@ -1,6 +1,10 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
+
+/** Runs a program to its end. Rejects unless it exits with 0. */
+export const execute = promisify(execFile);
 
 /** Runs a server until the test ends. @returns what it has printed so far */
 export function startProgram(

@@ -1,10 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
-
-const run = promisify(execFile);
+import { execute } from './programs.js';
 
 /** The commits that count as released, oldest first. */
 const commits = {
@@ -21,14 +18,14 @@ export type Release = keyof typeof commits;
 export const released: Release = 'first';
 
 async function build(release: Release, folder: string): Promise<void> {
-  await run('sh', ['-c', `git archive ${commits[release]} | tar -x -C "$0"`, folder]);
+  await execute('sh', ['-c', `git archive ${commits[release]} | tar -x -C "$0"`, folder]);
   await symlink(resolve('node_modules'), join(folder, 'node_modules'));
   if (existsSync(join(folder, 'scripts/build.mjs')))
-    return void (await run(process.execPath, ['scripts/build.mjs'], { cwd: folder }));
-  await run('npm', ['run', 'build:wire'], { cwd: folder });
+    return void (await execute(process.execPath, ['scripts/build.mjs'], { cwd: folder }));
+  await execute('npm', ['run', 'build:wire'], { cwd: folder });
   if (release === 'first')
-    await run(process.execPath, [resolve('node_modules', '.bin', 'tsc'), '--noCheck'], { cwd: folder });
-  await run(process.execPath, ['esbuild.config.mjs'], { cwd: folder });
+    await execute(process.execPath, [resolve('node_modules', '.bin', 'tsc'), '--noCheck'], { cwd: folder });
+  await execute(process.execPath, ['esbuild.config.mjs'], { cwd: folder });
 }
 
 /** The bin of a release, built from the project's history with today's packages, and cached. */

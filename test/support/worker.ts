@@ -34,17 +34,20 @@ function takeEqualCpuShare(parent: string): void {
   writeFileSync(join(group, 'cgroup.procs'), String(process.pid));
 }
 
-/** @param interop how the paths of that suite's files begin */
+/** These tests copy Node.js to servers and into packages, or share fixtures with tests that do. */
+const copiesNode =
+  /\/test\/(interop|differential|servers|package|wizard\/(portal|packaging))\/|\/test\/(edits\/local|lifecycle\/(by-hand|regressions|search|written))/;
+
 // biome-ignore lint/style/noDefaultExport: AVA calls it
-export default function setUpWorker({ interop }: { readonly interop: readonly string[] }): void {
+export default function setUpWorker(): void {
   const { file } = test.meta;
   const node = process.env.QUORATE_INTEROP_NODE;
-  if (node && interop.some((prefix) => file.includes(`/test/${prefix}`))) startProgramsWith(node);
+  if (node && copiesNode.test(file)) startProgramsWith(node);
   const group = process.env.QUORATE_TEST_CGROUP;
   if (group) takeEqualCpuShare(group);
   failOnLeftovers(file);
   // scripts/durations.mjs reads it.
   process.on('exit', () =>
-    appendFileSync(new URL('durations.tsv', import.meta.url), `${file}\t${process.uptime().toFixed(1)}\n`),
+    appendFileSync(new URL('../durations.tsv', import.meta.url), `${file}\t${process.uptime().toFixed(1)}\n`),
   );
 }

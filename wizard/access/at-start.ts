@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { pathExists } from '#pki';
+import { servesKubernetes } from '../client/client.js';
 import { engineFor } from '../engine/engines.js';
-import { mapConcurrent } from '../util/concurrent.js';
 import { apiServerUser } from '../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { servesKubernetes } from '../client/client.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { isAdopted } from '../workspace/adoption.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess } from '../workspace/restore-record.js';

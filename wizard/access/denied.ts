@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { intervalOf, withTimeout } from '#cluster';
-import { mapConcurrent } from '../util/concurrent.js';
-import { clientUrl, type Plan } from '../plan/plan.js';
 import { readAdminTls } from '../client/client.js';
 import { fetchPage } from '../client/pages.js';
+import { clientUrl, type Plan } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { parseJson } from '../util/input.js';
 import { formatKeyInterval } from './format-keys.js';
 

@@ -1,7 +1,7 @@
 import { ClusterError, withTimeout } from '#cluster';
-import type { Plan } from '../plan/plan.js';
 import { withRootClient } from '../client/client.js';
 import { acceptsConnections } from '../client/health.js';
+import type { Plan } from '../plan/plan.js';
 import { hasAdminFiles } from '../workspace/admin-files.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { ClusterError, type EtcdClient, hasCode } from '#cluster';
 import { quoteShellIfNeeded } from '#templates';
+import { connectToMembers, readAdminTls } from '../client/client.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { clientUrl, rootUserAndRole } from '../plan/plan.js';
@@ -17,7 +18,6 @@ import {
   withNewConnection,
 } from '../probes/members.js';
 import { confirmed, refuted, summarizeVerifications, type Verification } from '../probes/verification.js';
-import { connectToMembers, readAdminTls } from '../client/client.js';
 import { type AdminLogin, fallbackLogin } from '../workspace/admin-login.js';
 import { kitFiles, stateFile } from '../workspace/layout.js';
 import { generatePassword } from '../workspace/passwords.js';

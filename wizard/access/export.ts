@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { Document, isMap, type YAMLMap, type YAMLSeq } from 'yaml';
 import { keyFromLatin1, keyToLatin1 } from '#cluster';
+import type { Permission } from '../client/permissions.js';
 import type { PlanFinding } from '../errors/finding.js';
 import { accessChecks } from '../plan/access-checks.js';
 import { checkDuplicateNames } from '../plan/member-checks.js';
@@ -11,9 +12,8 @@ import { rootUserAndRole } from '../plan/plan.js';
 import { stringifyYaml } from '../plan/print.js';
 import { accessFileSchema, storeUserSchema } from '../plan/schema.js';
 import { readPlanSource, validateSource } from '../plan/source.js';
-import type { Permission } from '../client/permissions.js';
-import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';
 import { formatKey } from './format-keys.js';
+import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';
 
 interface Exported {
   readonly declared: DeclaredAccess;

@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient } from '#cluster';
+import { fromStoredPermission, type Permission } from '../client/permissions.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { listPortalUserNames } from './records/people.js';
-import { fromStoredPermission, type Permission } from '../client/permissions.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
 /** Each user and each role takes a request. By default all are read. */

@@ -1,10 +1,10 @@
 import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } from '#cluster';
+import { type EffectivePermissions, toEffectivePermissions } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate } from '../plan/until.js';
-import type { AccessLog } from './history/log.js';
-import { type EffectivePermissions, toEffectivePermissions } from '../client/permissions.js';
-import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 import { formatKeyInterval } from './format-keys.js';
+import type { AccessLog } from './history/log.js';
+import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 /** How much of a range a user can access; `part` means some of its keys. */
 export type RangeCoverage = 'none' | 'part' | 'all';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { WizardError } from '../errors/errors.js';
-import { mapConcurrent } from '../util/concurrent.js';
 import { rootUserAndRole } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { kitFiles } from '../workspace/layout.js';
 import { generatePassword, readPassword } from '../workspace/passwords.js';
 import { moveToRetired } from '../workspace/set-aside.js';

@@ -1,14 +1,14 @@
+import { arePermissionsEqual, subtractPermissions } from '../client/permissions.js';
 import { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { desiredAccess } from './desired/desired.js';
 import type { AccessFacts } from './desired/facts.js';
 import { hasEnded, isOfPortal } from './desired/user.js';
+import { formatPermissions } from './format-keys.js';
 import type { NewAccessEvent } from './history/events.js';
-import { arePermissionsEqual, subtractPermissions } from '../client/permissions.js';
 import { type AccessPhase, planAccessPhases } from './steps.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
-import { formatPermissions } from './format-keys.js';
 
 interface AccessPlan {
   readonly changes: readonly AccessChange[];

@@ -1,9 +1,9 @@
 // Changes users, roles and permissions in the store to match the caller's target state.
 
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
+import { toStoredPermission } from '../client/permissions.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { toStoredPermission } from '../client/permissions.js';
 import type { AccessPhase, AccessStep } from './steps.js';
 import { flattenPhases, planUserSteps } from './steps.js';
 

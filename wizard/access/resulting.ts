@@ -5,9 +5,9 @@ import { quoteIfNeeded } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
 import { isAfterRemoval } from './desired/user.js';
+import { formatPermissions } from './format-keys.js';
 import { type AccessSite, readAccessFacts } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
-import { formatPermissions } from './format-keys.js';
 
 export interface HeldRole extends RoleReport {
   /** `readwrite prefix /app/` */

@@ -1,10 +1,10 @@
+import { type Permission, subtractPermissions, toEffectivePermissions } from '../client/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { isOfPortal } from './desired/user.js';
-import { type Permission, subtractPermissions, toEffectivePermissions } from '../client/permissions.js';
+import { formatPermissions } from './format-keys.js';
 import type { AccessStep } from './steps.js';
 import type { AccessChangeSet } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
-import { formatPermissions } from './format-keys.js';
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 

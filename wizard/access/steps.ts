@@ -1,4 +1,3 @@
-import { type Access as Kind, rootUserAndRole } from '../plan/plan.js';
 import {
   arePermissionsEqual,
   coversPermissions,
@@ -7,6 +6,7 @@ import {
   toEffectivePermissions,
   unionPermissions,
 } from '../client/permissions.js';
+import { type Access as Kind, rootUserAndRole } from '../plan/plan.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 interface Membership {

@@ -1,8 +1,9 @@
 // Makes the store, the portal's records and the log agree with `desiredAccess`. Commands, the portal and upkeep all come here.
 
 import type { EtcdClient } from '#cluster';
-import { mapConcurrent } from '../util/concurrent.js';
+import type { Permission } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
 import type { AccessFacts, Authorities } from './desired/facts.js';
 import type { AccessFilter } from './desired/filter.js';
@@ -15,7 +16,6 @@ import { permissionEventsAfter, permissionEventsBefore } from './permission-log.
 import { applyAccess } from './reconcile.js';
 import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
 import type { EncryptedStore } from './records/sealed.js';
-import type { Permission } from '../client/permissions.js';
 import { type AccessPhase, planAccessPhases } from './steps.js';
 
 /** What one party knows about access, and where it logs. */

@@ -1,6 +1,6 @@
 import { ClusterError, type EtcdClient, subtractIntervals } from '#cluster';
-import { quoteIfNeeded } from '../util/format.js';
 import { type EffectivePermissions, everyKey, readFirstKey, readRolePermissions } from '../client/permissions.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { formatKeyInterval, formatPermissions } from './format-keys.js';
 
 /** The result of one test of a client kit. */

@@ -1,5 +1,3 @@
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { activeRoles } from '../plan/until.js';
 import {
   type EffectivePermissions,
   fromPlanPermission,
@@ -9,6 +7,8 @@ import {
   toEffectivePermissions,
   unionPermissions,
 } from '../client/permissions.js';
+import { type Plan, rootUserAndRole } from '../plan/plan.js';
+import { activeRoles } from '../plan/until.js';
 
 /** Users, roles and permissions, of a running cluster or as declared in a plan. */
 export interface UsersAndRoles {

@@ -1,5 +1,17 @@
 import { dirname, join } from 'node:path';
 import { listFolder, removeStaleTempFiles } from '#pki';
+import { resumeHint, WizardError } from '../errors/errors.js';
+import { type Plan, usersOf } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { ignoredModes, ignoresModes } from '../util/file-modes.js';
+import { pluralize } from '../util/format.js';
+import { recordAdoptedMembers } from '../workspace/adoption.js';
+import { withDirLedgers } from '../workspace/authority.js';
+import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
+import { kitsFolder } from '../workspace/layout.js';
+import { takeLock } from '../workspace/lock.js';
+import { finishCaSwap } from '../workspace/rotation-stage.js';
 import { type ArtifactChange, artifactPhases } from './artifact.js';
 import { updateBundles } from './bundles.js';
 import { desiredArtifacts } from './desired.js';
@@ -9,18 +21,6 @@ import { needsCaImport } from './missing-ca.js';
 import { readPkiState } from './reference.js';
 import { ArtifactRunContext, type ArtifactRunOptions } from './run-context.js';
 import { findSurplusArtifacts } from './surplus.js';
-import { resumeHint, WizardError } from '../errors/errors.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { type Plan, usersOf } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
-import { ignoredModes, ignoresModes } from '../util/file-modes.js';
-import { pluralize } from '../util/format.js';
-import { recordAdoptedMembers } from '../workspace/adoption.js';
-import { withDirLedgers } from '../workspace/authority.js';
-import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
-import { kitsFolder } from '../workspace/layout.js';
-import { takeLock } from '../workspace/lock.js';
-import { finishCaSwap } from '../workspace/rotation-stage.js';
 
 /** One change that apply makes. */
 export interface ApplyStep extends ArtifactChange {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
-import { mapConcurrent } from '../util/concurrent.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { kitFiles } from '../workspace/layout.js';
 import { desiredArtifacts } from './desired.js';
 

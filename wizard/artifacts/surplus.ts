@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { listFolder, listSubfolders, pathExists } from '#pki';
-import { mapConcurrent } from '../util/concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engineNames, runModes } from '../plan/values.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
 import {
   kitFiles,

@@ -1,12 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
-import { type ExitCode, exitCodes } from '../errors/errors.js';
-import { type NextStep, withCaller } from '../errors/hints.js';
-import { addStoreHint } from '../errors/store-hints.js';
-import { usageError } from '../errors/usage.js';
-import { version } from '../version.js';
-import { pkiFolder, planFile } from '../workspace/layout.js';
 import { commandGroups, commands, groupNotes } from '../cli/catalogue/catalogue.js';
 import {
   type CliCommand,
@@ -17,17 +11,23 @@ import {
   type Operands,
   type ParsedCommand,
 } from '../cli/command.js';
-import { loadCommand } from './loaders.js';
+import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from '../cli/help.js';
+import { cliInvocationName } from '../cli/invocation.js';
+import { warnIfNodeOutdated } from '../cli/node-release.js';
+import { Passphrases } from '../cli/passphrases.js';
 import { findMisreadArgument } from '../cli/suggestions/command-words.js';
 import { isKnown, type Line, optionValue, splitLine, startsWith } from '../cli/suggestions/line.js';
 import { localPhrases } from '../cli/suggestions/synonyms.js';
 import { translate } from '../cli/suggestions/translate.js';
-import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from '../cli/help.js';
-import { warnIfNodeOutdated } from '../cli/node-release.js';
-import { Passphrases } from '../cli/passphrases.js';
 import type { Terminal } from '../cli/terminal.js';
-import { cliInvocationName } from '../cli/invocation.js';
 import type { Usage } from '../cli/usage.js';
+import { type ExitCode, exitCodes } from '../errors/errors.js';
+import { type NextStep, withCaller } from '../errors/hints.js';
+import { addStoreHint } from '../errors/store-hints.js';
+import { usageError } from '../errors/usage.js';
+import { version } from '../version.js';
+import { pkiFolder, planFile } from '../workspace/layout.js';
+import { loadCommand } from './loaders.js';
 
 // Builds the commander parser from the command catalogue. Contains no command logic.
 

@@ -1,9 +1,9 @@
 // Imports each command's code when it runs. This is not part of the catalogue, because the code takes its types from there.
 
+import type { CommandName, Options } from '../cli/catalogue/options.js';
+import type { Context, GlobalOptions, Operands, ParsedCommand } from '../cli/command.js';
 import type { ExitCode } from '../errors/errors.js';
 import { version } from '../version.js';
-import type { Context, GlobalOptions, Operands, ParsedCommand } from '../cli/command.js';
-import type { CommandName, Options } from '../cli/catalogue/options.js';
 
 /** A command's entry point. Returning no exit code means success. */
 type Run<Given> = (context: Context, given: Given, operands: Operands) => Promise<ExitCode> | Promise<void>;

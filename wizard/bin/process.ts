@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events';
+import { commands } from '../cli/catalogue/catalogue.js';
+import { secretVariables } from '../cli/given-secrets.js';
+import { createCommandRewriter } from '../cli/invocation.js';
+import { reportError } from '../cli/report.js';
+import { plainModeVariable, Terminal } from '../cli/terminal.js';
 import { asCancelled, exitCodes } from '../errors/errors.js';
 import { isStoreError } from '../errors/store-hints.js';
 import { errorCodeLine } from '../runtime/log-patterns.js';
 import { speedUpLoading } from '../util/fast-loading.js';
-import { commands } from '../cli/catalogue/catalogue.js';
-import { secretVariables } from '../cli/given-secrets.js';
 import { runCli } from './program.js';
-import { reportError } from '../cli/report.js';
-import { plainModeVariable, Terminal } from '../cli/terminal.js';
-import { createCommandRewriter } from '../cli/invocation.js';
 
 // Loaded by main.ts: sets up the process's streams and signal handlers, and runs the command line.
 

@@ -22,13 +22,13 @@ import {
 } from '#pki';
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { implicitAltNames } from '../artifacts/members.js';
+import { tlsHandshake } from '../client/handshake.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { mapConcurrent } from '../util/concurrent.js';
 import { invitedUsersOf, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { tlsHandshake } from '../client/handshake.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { knownAuthorities } from '../workspace/authority-history.js';
 import { pkiFolder } from '../workspace/layout.js';

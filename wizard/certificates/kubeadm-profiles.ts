@@ -1,5 +1,4 @@
-import { type LeafProfile } from '#pki';
-
+import type { LeafProfile } from '#pki';
 
 /** The profile of each certificate, by its path in kubeadm's folder. */
 export const kubeadmProfiles: Readonly<Record<string, LeafProfile>> = {

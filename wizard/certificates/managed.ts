@@ -18,10 +18,10 @@ import {
 import { desiredArtifacts } from '../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/certificate.js';
 import { WizardError } from '../errors/errors.js';
-import { mapConcurrent } from '../util/concurrent.js';
 import type { Plan } from '../plan/plan.js';
 import { findProfile } from '../plan/profiles.js';
 import { isLongLivedProfile, untilCaExpires } from '../plan/validity.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { didYouMean } from '../util/nearest.js';
 import { withDirLedgers } from '../workspace/authority.js';
 import { issuedFolder, pkiFolder } from '../workspace/layout.js';

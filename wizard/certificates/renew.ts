@@ -1,21 +1,28 @@
 import { join } from 'node:path';
-import { authorityFiles, certificatesOf, dayMs, type LedgerEntry, pathExists, profileName, resolveProfile } from '#pki';
-import { withDirLedger } from '../workspace/authority.js';
-import { issuedFolder } from '../workspace/layout.js';
-import { readKnownChains } from './ca-checks.js';
-import type { ManagedCertificate } from './managed.js';
-import { replaceKeyPair } from '#pki';
+import {
+  authorityFiles,
+  certificatesOf,
+  dayMs,
+  type LedgerEntry,
+  pathExists,
+  profileName,
+  replaceKeyPair,
+  resolveProfile,
+} from '#pki';
 import { openIssuer } from '../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../artifacts/kinds/certificate.js';
 import { handlerOf } from '../artifacts/kinds.js';
 import { ArtifactRunContext } from '../artifacts/run-context.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { mapConcurrent } from '../util/concurrent.js';
 import { requirePeerNameKept } from '../runtime/peer-domain.js';
-import { membersFolder } from '../workspace/layout.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { withDirLedger } from '../workspace/authority.js';
+import { issuedFolder, membersFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
+import { readKnownChains } from './ca-checks.js';
+import type { ManagedCertificate } from './managed.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
   readonly held: readonly ManagedCertificate[];
@@ -26,16 +33,10 @@ interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'si
   readonly progress: (done: number, name: string) => void;
 }
 
-
 // A certificate of `cert issue` is renewed for as long as it was valid, unless the expiry of its CA had shortened that.
 
-
 /** The validity of a certificate's successor. @throws PkiError `ledger-damaged` */
-async function renewalDays(
-  dir: string,
-  { artifact, certificate }: ManagedCertificate,
-  now: Date,
-): Promise<number> {
+async function renewalDays(dir: string, { artifact, certificate }: ManagedCertificate, now: Date): Promise<number> {
   const { days, profile, commonName: subject } = artifact.request;
   if (certificate === undefined || !artifact.path.startsWith(issuedFolder(''))) return days;
   const chains = await readKnownChains(dir);

@@ -2,9 +2,9 @@ import type { ExitCode } from '../errors/errors.js';
 import type { GuardOptions } from '../runtime/runtime.js';
 import type { Session } from '../workspace/session.js';
 import { passphraseVariable, passwordVariable } from './given-secrets.js';
+import type { OptionValues } from './option-types.js';
 import type { Passphrases } from './passphrases.js';
 import { plainModeVariable, type Terminal } from './terminal.js';
-import type { OptionValues } from './option-types.js';
 
 /** The context in which a command runs. */
 export interface Context extends Session {

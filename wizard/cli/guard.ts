@@ -5,8 +5,8 @@ import type { ExitCode } from '../errors/errors.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
-import type { Context, GlobalOptions, ParsedCommand } from './command.js';
 import type { Options } from './catalogue/options.js';
+import type { Context, GlobalOptions, ParsedCommand } from './command.js';
 import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.js';
 import { whilePrompting } from './prompting.js';
 

@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
-import { relativeToCwd } from '../util/paths.js';
 import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../util/format.js';
+import { relativeToCwd } from '../util/paths.js';
 import {
   type Fact,
   layOutChecklist,

@@ -2,6 +2,7 @@
 
 import type { CommanderError } from 'commander';
 import { commandLineOf, type NextStep, renderHint, withCaller } from '../errors/hints.js';
+import { cliInvocationName } from './invocation.js';
 import {
   type Attempt,
   explainArguments,
@@ -13,7 +14,6 @@ import { findCommand, flagOf } from './suggestions/line.js';
 import { nouns } from './suggestions/synonyms.js';
 import { isAmbiguous } from './suggestions/translate.js';
 import type { Terminal } from './terminal.js';
-import { cliInvocationName } from './invocation.js';
 
 export interface Usage extends Attempt {
   readonly terminal: Terminal;

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
 import { WizardError } from '../errors/errors.js';
-import { successfulResults } from '../util/concurrent.js';
 import type { Member } from '../plan/plan.js';
 import { peerUrl, quorumSize } from '../plan/plan.js';
+import { successfulResults } from '../util/concurrent.js';
 import { responseTimeoutMs } from './health.js';
 
 /** The cluster's member at this address, also if it never started. */

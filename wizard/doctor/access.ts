@@ -4,10 +4,10 @@ import type { AccessFacts } from '../access/desired/facts.js';
 import { reportAccess } from '../access/desired/report.js';
 import { planAccess } from '../access/plan-access.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
+import { missingApiServerUserHint } from '../client/client.js';
 import { command, renderHint } from '../errors/hints.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { missingApiServerUserHint } from '../client/client.js';
 import { formatTimestamp, quoteIfNeeded } from '../util/format.js';
 import {
   applyLive,

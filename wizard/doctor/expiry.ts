@@ -1,10 +1,5 @@
 import { join } from 'node:path';
-import {
-  caAnnouncementTime,
-  describeEntry,
-  type InventoryEntry,
-  needsRenewal,
-} from '../certificates/due.js';
+import { caAnnouncementTime, describeEntry, type InventoryEntry, needsRenewal } from '../certificates/due.js';
 import { command } from '../errors/hints.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';

@@ -1,11 +1,11 @@
 import { ClusterError, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
+import type { StatusResults } from '../client/maintenance.js';
+import { requestStatuses } from '../client/maintenance.js';
 import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { quorumSize } from '../plan/plan.js';
-import type { StatusResults } from '../client/maintenance.js';
-import { requestStatuses } from '../client/maintenance.js';
 import { quoteValue } from '../util/format.js';
 import {
   type DoctorFinding,

@@ -1,5 +1,9 @@
 // Runs the checks that the wizard's questions depend on, and shows their progress.
 
+import type { Context } from '../cli/command.js';
+import { ignoreTypeAhead } from '../cli/prompts/ask.js';
+import type { SetupChecks } from '../cli/prompts/machine-facts.js';
+import { runsLocally } from '../cli/prompts/offers.js';
 import { engineFor } from '../engine/engines.js';
 import { readLocalEtcd } from '../engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
@@ -12,10 +16,6 @@ import { unusableHostsError } from '../runtime/ssh/connect.js';
 import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
 import { type ServerFacts, surveyServers } from '../runtime/ssh/survey.js';
 import { openWorkspace } from '../workspace.js';
-import { ignoreTypeAhead } from '../cli/prompts/ask.js';
-import { runsLocally } from '../cli/prompts/offers.js';
-import type { SetupChecks } from '../cli/prompts/machine-facts.js';
-import type { Context } from '../cli/command.js';
 import { checkOwnCa } from './own-ca.js';
 
 async function survey(context: Context, servers: string): Promise<readonly ServerFacts[] | WizardError> {

@@ -1,16 +1,27 @@
 // Asks the wizard's questions, shows the summary, and lets the user change any answer.
 
+import { dayMs } from '#pki';
 import { needsCaImport } from '../artifacts/missing-ca.js';
-import type { ExitCode } from '../errors/errors.js';
-import { withRootClient } from '../client/client.js';
-import { confirm } from '../cli/prompts/ask.js';
-import { firstUserTask } from './questions/other-setups.js';
-import { backAnswer } from '../cli/prompts/question.js';
+import type { SuppliedCa } from '../certificates/ca.js';
+import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { readPlan } from '../cli/commands/plan-file.js';
-import { attempt, runUntilDone } from './run-task.js';
-import { dayMs } from '#pki';
-import type { SuppliedCa } from '../certificates/ca.js';
+import { passphraseVariable } from '../cli/given-secrets.js';
+import type { Fact } from '../cli/layout.js';
+import { confirm, prompter } from '../cli/prompts/ask.js';
+import { gatherMachineFacts } from '../cli/prompts/machine-facts.js';
+import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
+import {
+  type Answer,
+  backAnswer,
+  createChoiceQuestion,
+  type Prompter,
+  type Question,
+} from '../cli/prompts/question.js';
+import { findingText } from '../cli/prompts/screen-reader.js';
+import { reportError } from '../cli/report.js';
+import { withRootClient } from '../client/client.js';
+import type { ExitCode } from '../errors/errors.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { usageError } from '../errors/usage.js';
@@ -18,26 +29,17 @@ import type { ReleaseOptions } from '../packaging/release.js';
 import type { Plan } from '../plan/plan.js';
 import { probePort } from '../runtime/ports.js';
 import { escapeInvisible, quoteValue } from '../util/format.js';
-import { passphraseVariable } from '../cli/given-secrets.js';
-import type { Fact } from '../cli/layout.js';
+import { createSetupChecks } from './checks.js';
+import { answersFromOptions } from './given-answers.js';
 import { chosenPasswords, planFromAnswers, releaseFromAnswers, uncheckedId } from './questions/answers.js';
-import { prompter } from '../cli/prompts/ask.js';
 import { chosenCa } from './questions/ca-questions.js';
 import { imageObstacle } from './questions/check-questions.js';
 import { Interview, type InterviewState } from './questions/interview.js';
-import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
-import { gatherMachineFacts } from '../cli/prompts/machine-facts.js';
-import { otherSetups } from './questions/other-setups.js';
-import { findingText } from '../cli/prompts/screen-reader.js';
-import { type Answer, type Prompter, type Question } from '../cli/prompts/question.js';
+import { firstUserTask, otherSetups } from './questions/other-setups.js';
 import { serverFacts } from './questions/server-questions.js';
 import { summarizePlan } from './questions/summary.js';
-import { createChoiceQuestion } from '../cli/prompts/question.js';
 import { nextUserId } from './questions/user-questions.js';
-import { reportError } from '../cli/report.js';
-import type { Options } from '../cli/catalogue/options.js';
-import { createSetupChecks } from './checks.js';
-import { answersFromOptions } from './given-answers.js';
+import { attempt, runUntilDone } from './run-task.js';
 
 export interface Setup {
   readonly plan: Plan;
@@ -51,9 +53,7 @@ export interface Setup {
   readonly starts: boolean;
 }
 
-
 // The wizard's steps from an adopted cluster to a new user's kit.
-
 
 /** @param adopted the exit code of `adopt` */
 async function continueAfterAdoption(context: Context, adopted: ExitCode): Promise<ExitCode> {

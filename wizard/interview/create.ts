@@ -5,6 +5,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { publicMode, writeNewFile } from '#pki';
 import { computePendingSteps } from '../artifacts/apply.js';
 import { fitPlanToCa } from '../certificates/ca.js';
+import type { Context } from '../cli/command.js';
+import { formatApplySteps } from '../cli/commands/apply.js';
+import { revocationPrompt } from '../cli/commands/confirm.js';
+import { findPlan } from '../cli/commands/plan-file.js';
+import { warnIfNodeOutdated } from '../cli/node-release.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { applyWholePlan } from '../operations/apply/scoped/files.js';
@@ -13,11 +18,6 @@ import { printNewPlan, printPlan } from '../plan/print.js';
 import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { openWorkspace } from '../workspace.js';
-import { warnIfNodeOutdated } from '../cli/node-release.js';
-import { formatApplySteps } from '../cli/commands/apply.js';
-import type { Context } from '../cli/command.js';
-import { revocationPrompt } from '../cli/commands/confirm.js';
-import { findPlan } from '../cli/commands/plan-file.js';
 
 /** @param answers what it differs from */
 export function planDiffers(dir: string, answers: string): WizardError {

@@ -1,32 +1,30 @@
 // `quorate init` with a plan that needs no questions: that of --answers, of DIR, or the default one.
 
-import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
-import { WizardError } from '../errors/errors.js';
-import { type ParsedPlan, parsePlanText } from '../plan/parse.js';
-import { readAtMost } from '../util/input.js';
-import { readDirKeyType } from '../workspace/key-type.js';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
 import { computePendingSteps, stepSummary } from '../artifacts/apply.js';
 import { fitPlanToCa } from '../certificates/ca.js';
-import { type ExitCode, exitCodes } from '../errors/errors.js';
-import { createsAuthority } from '../operations/plan-files.js';
+import type { Options } from '../cli/catalogue/options.js';
+import type { Context } from '../cli/command.js';
+import { exampleCommandLines, suggestUpkeep } from '../cli/commands/next-lines.js';
+import { confirm } from '../cli/prompts/ask.js';
+import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
+import { printPlanFinding } from '../cli/report.js';
+import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { startLocalCluster } from '../operations/apply/scoped/up.js';
 import { printPendingAccess } from '../operations/credentials/pending-access.js';
+import { createsAuthority } from '../operations/plan-files.js';
+import { type ParsedPlan, parsePlanText } from '../plan/parse.js';
 import { defaultPlan, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { pluralize } from '../util/format.js';
+import { readAtMost } from '../util/input.js';
+import { readDirKeyType } from '../workspace/key-type.js';
 import { planFile } from '../workspace/layout.js';
-import { confirm } from '../cli/prompts/ask.js';
-import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
-import { summarizePlan } from './questions/summary.js';
-import { printPlanFinding } from '../cli/report.js';
-import type { Context } from '../cli/command.js';
-import { exampleCommandLines, suggestUpkeep } from '../cli/commands/next-lines.js';
-import type { Options } from '../cli/catalogue/options.js';
 import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
 import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
-
+import { summarizePlan } from './questions/summary.js';
 
 const stdin = '-';
 

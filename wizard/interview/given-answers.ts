@@ -1,10 +1,10 @@
 // The answers that the arguments and options of `quorate init` give.
 
+import type { Options } from '../cli/catalogue/options.js';
+import type { Answers } from '../cli/prompts/question.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import { parseServerList } from '../plan/server-list.js';
-import type { Answers } from '../cli/prompts/question.js';
-import type { Options } from '../cli/catalogue/options.js';
 
 function placementAnswers({ hosts = [], filesOnly, staticPods }: Options<'init'>): Answers {
   const servers = hosts.length === 0 ? {} : { servers: hosts.join(' ') };

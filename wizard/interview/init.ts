@@ -1,10 +1,10 @@
+import type { Options } from '../cli/catalogue/options.js';
+import type { Context } from '../cli/command.js';
+import { findPlan } from '../cli/commands/plan-file.js';
 import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import type { Plan } from '../plan/plan.js';
-import type { Context } from '../cli/command.js';
-import type { Options } from '../cli/catalogue/options.js';
-import { findPlan } from '../cli/commands/plan-file.js';
 import { answersFromOptions, refuseMixtures } from './given-answers.js';
 
 /** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */

@@ -2,6 +2,11 @@
 
 import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { releaseWords } from '../cli/catalogue/options.js';
+import type { Context } from '../cli/command.js';
+import { suggestUpkeep } from '../cli/commands/next-lines.js';
+import { confirm } from '../cli/prompts/ask.js';
+import { withRootClient } from '../client/client.js';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
@@ -11,11 +16,6 @@ import type { ReleaseOptions } from '../packaging/release.js';
 import { hasHostUpkeep, type Plan, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { withRootClient } from '../client/client.js';
-import { confirm } from '../cli/prompts/ask.js';
-import type { Context } from '../cli/command.js';
-import { suggestUpkeep } from '../cli/commands/next-lines.js';
-import { releaseWords } from '../cli/catalogue/options.js';
 import { printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
 

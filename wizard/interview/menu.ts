@@ -1,5 +1,9 @@
 // The menu of an existing cluster.
 
+import type { Context } from '../cli/command.js';
+import { readPlan } from '../cli/commands/plan-file.js';
+import { prompter } from '../cli/prompts/ask.js';
+import { backAnswer, createChoiceQuestion } from '../cli/prompts/question.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { observeHealth } from '../operations/health/observe.js';
 import { findProblems } from '../operations/health/problems.js';
@@ -7,16 +11,11 @@ import { hasSystemd } from '../operations/timer/timer.js';
 import type { Plan } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { openWorkspace } from '../workspace.js';
-import { prompter } from '../cli/prompts/ask.js';
-import { backAnswer } from '../cli/prompts/question.js';
-import { type MenuTask } from './questions/task.js';
-import { createChoiceQuestion } from '../cli/prompts/question.js';
-import { statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
-import { installTask, problemLines, scheduleTask, stateLine, suggestTasks } from './questions/unfinished.js';
-import type { Context } from '../cli/command.js';
-import { readPlan } from '../cli/commands/plan-file.js';
 import { printConnectionSettings } from './connection-settings.js';
 import { concludeInstallation, setUpRenewal } from './install.js';
+import type { MenuTask } from './questions/task.js';
+import { statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
+import { installTask, problemLines, scheduleTask, stateLine, suggestTasks } from './questions/unfinished.js';
 import { askForCommand, attempt } from './run-task.js';
 
 /** An entry of the menu. `run` resolves to `back` if the user went back before anything happened. */

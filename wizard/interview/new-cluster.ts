@@ -1,5 +1,8 @@
 // `quorate init` with the wizard's questions, or with answers from the command line.
 
+import { type Options, parseReleaseOptions, releaseWords } from '../cli/catalogue/options.js';
+import type { Context } from '../cli/command.js';
+import { runsLocally } from '../cli/prompts/offers.js';
 import { installEtcdTools } from '../engine/etcd-tools.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { applicationOf } from '../plan/applications.js';
@@ -7,15 +10,12 @@ import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
 import { probePort, withFreePorts } from '../runtime/ports.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
-import { runsLocally } from '../cli/prompts/offers.js';
-import type { Context } from '../cli/command.js';
-import { type Options, parseReleaseOptions, releaseWords } from '../cli/catalogue/options.js';
 import { missingLocalEtcd } from './checks.js';
 import { issueGatewayCertificate } from './connection-settings.js';
+import { interviewForSetup, type Setup } from './conversation.js';
 import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
 import { answersFromOptions } from './given-answers.js';
 import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
-import { interviewForSetup, type Setup } from './conversation.js';
 import { importChosenCa } from './own-ca.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */

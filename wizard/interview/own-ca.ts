@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { authorityPublicKey, authorityState, PkiError, validateAuthorityChain } from '#pki';
 import { importCa, type SuppliedCa } from '../certificates/ca.js';
 import { findPlanConflicts, withNeededPeerDomain } from '../certificates/ca-checks.js';
+import type { Context } from '../cli/command.js';
+import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
+import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.js';
 import { WizardError } from '../errors/errors.js';
 import type { Plan } from '../plan/plan.js';
 import { pkiFolder } from '../workspace/layout.js';
-import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.js';
-import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
-import type { Context } from '../cli/command.js';
 
 /** Opens the CA, and checks that it can issue the plan's certificates. Changes nothing. @throws WizardError */
 export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): Promise<CheckedCa> {

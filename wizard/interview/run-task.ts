@@ -1,13 +1,13 @@
 // Turns a task of the wizard into a command, and runs it.
 
+import type { Context } from '../cli/command.js';
+import { prompter } from '../cli/prompts/ask.js';
+import { type Answer, backAnswer, type Question, withDefaultAnswer } from '../cli/prompts/question.js';
+import { reportError } from '../cli/report.js';
 import { type ExitCode, WizardError } from '../errors/errors.js';
 import { renderCommand } from '../errors/hints.js';
 import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
-import { prompter } from '../cli/prompts/ask.js';
-import { type Answer, backAnswer, type Question, withDefaultAnswer } from '../cli/prompts/question.js';
 import type { MenuTask } from './questions/task.js';
-import { reportError } from '../cli/report.js';
-import type { Context } from '../cli/command.js';
 
 /** Runs a step after which the wizard goes on. @returns undefined after reporting its error @throws after Ctrl-C */
 export async function attempt<Result>(

@@ -1,6 +1,5 @@
 // Gives a call of the library what the command line gives a command, without a terminal.
 
-import { allowTunnels } from '../runtime/runtimes.js';
 import assert from 'node:assert';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
@@ -9,6 +8,7 @@ import { withDir } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
+import { allowTunnels } from '../runtime/runtimes.js';
 import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { PassphraseSource } from '../workspace/authority.js';
 import { planFile } from '../workspace/layout.js';

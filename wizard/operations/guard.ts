@@ -1,6 +1,5 @@
 // Gives a command that makes changes DIR's lock, a check that DIR is not an outdated copy, and an upload of changed certificates.
 
-import { allowTunnels } from '../runtime/runtimes.js';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,16 +9,16 @@ import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import type { GuardOptions } from '../runtime/runtime.js';
-import { runtimeFor } from '../runtime/runtimes.js';
+import { allowTunnels, runtimeFor } from '../runtime/runtimes.js';
 import { readDirKeyType } from '../workspace/key-type.js';
 import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
 import { migrateState } from '../workspace/state.js';
 import { openWorkspace } from '../workspace.js';
+import { uploadCertificates } from './deliver-certificates.js';
 import { refuseRenamedCluster } from './edits/refusals.js';
 import { deliverBundles, readBundleState } from './kubernetes/bundles.js';
-import { uploadCertificates } from './deliver-certificates.js';
 
 /** What an operation may change. The command catalogue documents these fields. */
 export interface ChangeEffects {

@@ -2,24 +2,23 @@
 
 import { join } from 'node:path';
 import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { findExistingPortalFolder } from '../access/records/existing-portal.js';
-import type { Plan } from '../plan/plan.js';
-import { portalFiles, portalFolder } from '../workspace/layout.js';
 import { recordDeclaredAccess } from '../access/ever-declared.js';
 import { openHistoryFile } from '../access/history/file.js';
+import { findExistingPortalFolder } from '../access/records/existing-portal.js';
 import { synchronizePortal } from '../access/records/synchronize.js';
 import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
 import { applyArtifacts } from '../artifacts/apply.js';
 import { artifactTitle } from '../artifacts/kinds.js';
 import { command } from '../errors/hints.js';
-import { pkiFolder } from '../workspace/layout.js';
+import type { Plan } from '../plan/plan.js';
+import { pkiFolder, portalFiles, portalFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
 import { openWorkspace } from '../workspace.js';
-import { markAddedMembers } from './member-state/added.js';
-import { readPortalTarget, warnOfStrandedKits } from './portal/stranded-kits.js';
 import { updateRoster, warnOfMissingUsers } from './credentials/missing-users.js';
+import { markAddedMembers } from './member-state/added.js';
 import { recordSettingsChanges } from './member-state/settings-record.js';
+import { readPortalTarget, warnOfStrandedKits } from './portal/stranded-kits.js';
 
 const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
 
@@ -37,9 +36,7 @@ export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'k
   readonly deletesUsers?: boolean;
 }
 
-
 // What a change to the plan's portal means for existing kits.
-
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
 async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
+import { formatKeyInterval } from '../access/format-keys.js';
 import type { AccessMatrix, MatrixRow, RangeCoverage } from '../access/matrix.js';
 import { formatRowRoles } from '../access/matrix.js';
-import { formatKeyInterval } from '../access/format-keys.js';
 import {
   type DoctorFinding,
   explainFinding,

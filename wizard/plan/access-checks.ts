@@ -1,8 +1,8 @@
 import { looksLikeHost } from '#pki';
 import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
-import { didYouMean } from '../util/nearest.js';
 import { quoteValue } from '../util/format.js';
+import { didYouMean } from '../util/nearest.js';
 import { confusableSkeleton } from './look-alikes.js';
 import { checkDuplicateNames } from './member-checks.js';
 import type { PlanCheck, PlanParts } from './parts.js';

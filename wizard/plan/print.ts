@@ -1,9 +1,9 @@
-import { type Plan, rootUserAndRole } from './plan.js';
-import { toFlowYaml } from './yaml-cuts.js';
 import { Document, isCollection, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
 import { classicalKeyTypes, invisibleCharacters } from '#pki';
 import type { Member, User } from './plan.js';
+import { type Plan, rootUserAndRole } from './plan.js';
 import { defaultPki, runModes } from './values.js';
+import { toFlowYaml } from './yaml-cuts.js';
 
 // Prints a plan as YAML, with short entries in one line and possible values as comments.
 
@@ -36,9 +36,7 @@ const flow = (node: unknown): void => {
   if (isMap(node)) node.flow = true;
 };
 
-
 // Common edits, which a new plan shows as comments. Each works without the others.
-
 
 interface ExampleEdit {
   /** The section at whose end it is shown. */

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { errorFinding, type PlanFinding, type PlanPath } from '../errors/finding.js';
+import { quoteValue } from '../util/format.js';
 import { valueAt } from '../util/input.js';
 import { findClosestMatch } from '../util/nearest.js';
-import { quoteValue } from '../util/format.js';
 import { planSchema } from './schema.js';
 
 // Converts zod's issues to messages about the plan.

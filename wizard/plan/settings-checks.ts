@@ -3,8 +3,8 @@
 import { dirname } from 'node:path/posix';
 import { checkSettings, describeSetting, flagNames } from '#cluster/settings';
 import { errorFinding, type Finding, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
-import { didYouMean } from '../util/nearest.js';
 import { quoteValue } from '../util/format.js';
+import { didYouMean } from '../util/nearest.js';
 import { isLoopback } from './address.js';
 import { listenerFlags, parseListener, splitUrls } from './listeners.js';
 import type { PlanCheck, PlanParts } from './parts.js';

@@ -8,8 +8,8 @@ import { command } from '../errors/hints.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
-import { didYouMean } from '../util/nearest.js';
 import { quoteValue } from '../util/format.js';
+import { didYouMean } from '../util/nearest.js';
 import type { Invitee } from './invite.js';
 import { mayBeFutureDate } from './spreadsheet-dates.js';
 

@@ -1,7 +1,7 @@
 import { type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand, templateFile } from '#templates';
 import { readableExample } from '../access/example.js';
-import type { EffectivePermissions } from '../client/permissions.js';
 import { formatPermissions } from '../access/format-keys.js';
+import type { EffectivePermissions } from '../client/permissions.js';
 import { portalLink } from '../operations/portal/contact.js';
 import type { DeviceKeyType } from './device-keys.js';
 import type { PortalFiles } from './files.js';

@@ -17,10 +17,10 @@ import type { PortalContext } from './context.js';
 import { deviceKeyTypeOf, portalKeyTypeFor } from './device-keys.js';
 import { signedOutError } from './enrolment/sign-in/account.js';
 import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
+import { certificateRejectedError } from './errors.js';
 import type { PortalFiles, PortalIssuer } from './files.js';
 import { describeLostAccess, issueUserCertificate, readUserPermissions } from './issuing.js';
 import { describeAccess } from './kit.js';
-import { certificateRejectedError } from './errors.js';
 import { describeLastRequest } from './request-state.js';
 import {
   type KitUpdate,

@@ -2,9 +2,14 @@
 
 import { join } from 'node:path';
 import { type EtcdClient, hasCode } from '#cluster';
-import { arePermissionsEqual, type EffectivePermissions, readFirstKey, readRolePermissions } from '../client/permissions.js';
-import type { Hint } from '../errors/hints.js';
 import { type LoadedKit, loadKit } from '../client/client.js';
+import {
+  arePermissionsEqual,
+  type EffectivePermissions,
+  readFirstKey,
+  readRolePermissions,
+} from '../client/permissions.js';
+import type { Hint } from '../errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { kitFiles } from '../workspace/layout.js';
 import { readPassword } from '../workspace/passwords.js';

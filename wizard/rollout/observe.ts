@@ -2,12 +2,12 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } from '#cluster';
-import { hostOfUrl, httpsPortOf } from '../plan/address.js';
-import { clientUrl, type Member, peerUrl, quorumSize } from '../plan/plan.js';
-import type { MemberFacts } from '../runtime/driver.js';
 import { withRootClient } from '../client/client.js';
 import { acceptsConnections, responseTimeoutMs } from '../client/health.js';
 import { findMemberInfo, isJoining } from '../client/membership.js';
+import { hostOfUrl, httpsPortOf } from '../plan/address.js';
+import { clientUrl, type Member, peerUrl, quorumSize } from '../plan/plan.js';
+import type { MemberFacts } from '../runtime/driver.js';
 import type { Workspace } from '../workspace.js';
 import type { ObservedMember, ObservedState } from './planner.js';
 

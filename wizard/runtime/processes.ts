@@ -76,4 +76,3 @@ export async function stopProcess(name: string, identity: ProcessIdentity): Prom
       pid,
     });
 }
-

@@ -5,8 +5,8 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { generateKey, type KeyType, keyToPem, privateMode, readTextIfPresent, writeNewFile } from '#pki';
-import { parseJson } from '../util/input.js';
 import { escapeInvisible } from '../util/format.js';
+import { parseJson } from '../util/input.js';
 import { signingKeyFile } from './layout.js';
 
 export const maxDirCopyBytes = 256 * 1024 * 1024;

@@ -1,14 +1,13 @@
-import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { type TestAuthority, temporaryFolder, testAuthority } from '../../support/certificates.js';
+import { type TestAuthority, testAuthority } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 import { startMember } from './member.js';
 
 const etcdctl = judge('etcdctl');
-const run = promisify(execFile);
 
 type Etcdctl = (...args: string[]) => Promise<string>;
 
@@ -19,7 +18,7 @@ async function etcdctlAs(
   endpoint: string,
   authority: TestAuthority,
 ): Promise<Etcdctl> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const { ca, cert, key } = await authority.client(name);
   const files = { ca: join(folder, 'ca.crt'), cert: join(folder, 'user.crt'), key: join(folder, 'user.key') };
   await Promise.all([writeFile(files.ca, ca), writeFile(files.cert, cert), writeFile(files.key, key)]);
@@ -31,7 +30,7 @@ async function etcdctlAs(
     ETCDCTL_CERT: files.cert,
     ETCDCTL_KEY: files.key,
   };
-  return async (...args) => (await run('etcdctl', args, { env })).stdout;
+  return async (...args) => (await execute('etcdctl', args, { env })).stdout;
 }
 
 async function secured(t: ExecutionContext) {

@@ -3,13 +3,13 @@ import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import type { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
 import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
+import { bytes } from '../../support/bytes.js';
 
 // What a client can do wrong, in order: later situations build on what earlier ones left behind.
 
 type Ask = (calls: FailoverCaller) => Promise<unknown>;
 export type Situation = readonly [what: string, ask: Ask];
 
-const bytes = (text: string): Buffer => Buffer.from(text);
 const key = bytes('k');
 // As a number: its enum's type would rule out what only the wire can bring.
 const unknown: number = 9;

@@ -16,7 +16,7 @@ import { entryKindOf } from '../../../cluster/operations/action.js';
 import type { Entry, EntryKind } from '../../../cluster/raft/types.js';
 import { Kv, type KvOptions } from '../../../cluster/store/keys/kv.js';
 import { Backend } from '../../../cluster/store/tables/backend.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const self = memberId(7n);
 export const initial = initialMembers([{ name: 'm1', peerUrls: ['http://127.0.0.1:2380'] }], 'test');
@@ -40,7 +40,7 @@ export interface Replica {
 }
 
 export async function openReplica(t: ExecutionContext, options: KvOptions = {}, folder?: string): Promise<Replica> {
-  const place = folder ?? join(await temporaryFolder(t), 'member');
+  const place = folder ?? join(temporaryFolder(t), 'member');
   await mkdir(place, { recursive: true });
   const backend = await Backend.open({ path: join(place, 'data') });
   t.teardown(() => backend.close());

@@ -5,12 +5,12 @@ import { JwtTokens } from '../../../cluster/auth/jwt.js';
 import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { authRevision } from '../../../cluster/numbers.js';
 import { authMethods, kvMethods } from '../../../cluster/wire/services.js';
-import { temporaryFolder } from '../../support/certificates.js';
 import { startEtcd } from '../../support/etcd.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { judge } from '../../support/required-tools.js';
 
 judge('etcd').test('a real etcd accepts our signed tokens, and we accept its tokens', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const privateKeyFile = join(folder, 'jwt.key');
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   await writeFile(privateKeyFile, privateKey.export({ type: 'pkcs1', format: 'pem' }));

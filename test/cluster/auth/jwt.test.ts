@@ -9,7 +9,7 @@ import { type JwtOptions, type SignMethod, signMethods } from '../../../cluster/
 import { PasswordHasher } from '../../../cluster/auth/passwords.js';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { authRevision, index } from '../../../cluster/numbers.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { memoryTables } from './memory-tables.js';
 import { addUser, changePassword, withRoot } from './operations.js';
 
@@ -36,7 +36,7 @@ function pairFor(method: SignMethod): Pair {
 type Files = Partial<Record<'publicKeyFile' | 'privateKeyFile', string>>;
 
 async function filesOf(t: ExecutionContext, pair: Partial<Pair>): Promise<Files> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [publicKeyFile, privateKeyFile] = [join(folder, 'jwt.pub'), join(folder, 'jwt.key')];
   if (pair.publicKey !== undefined) await writeFile(publicKeyFile, pair.publicKey);
   if (pair.privateKey !== undefined) await writeFile(privateKeyFile, pair.privateKey, 'latin1');

@@ -2,14 +2,14 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { BoltReader, BoltWriter, type Row } from '../../../cluster/bolt/index.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 /** Rows by bucket. */
 export type Content = Readonly<Record<string, readonly Row[]>>;
 
 /** A bbolt file with this content, written by us. */
 export async function boltFile(t: ExecutionContext, content: Content, pageBytes?: number): Promise<string> {
-  const path = join(await temporaryFolder(t), 'written.db');
+  const path = join(temporaryFolder(t), 'written.db');
   const file = await open(path, 'w');
   const write = async (bytes: Uint8Array, position: number): Promise<void> => {
     await file.write(bytes, 0, bytes.length, position);

@@ -8,10 +8,10 @@ import {
   readMemberConfig,
 } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 async function read(t: ExecutionContext, yaml: string | Buffer, args: readonly string[] = [], environment = {}) {
-  const path = join(await temporaryFolder(t), 'etcd.conf.yml');
+  const path = join(temporaryFolder(t), 'etcd.conf.yml');
   await writeFile(path, yaml);
   const all = [...args, `--config-file=${path}`];
   return readMemberConfig(all, environment, await loadConfigFile(all, environment));
@@ -113,7 +113,7 @@ test('an unknown flag is refused also with a config file', async (t) => {
 });
 
 test('ETCD_CONFIG_FILE specifies a config file like the flag', async (t) => {
-  const path = join(await temporaryFolder(t), 'etcd.conf.yml');
+  const path = join(temporaryFolder(t), 'etcd.conf.yml');
   await writeFile(path, 'name: m9\n');
   t.is(readMemberConfig([], {}, await loadConfigFile([], { ETCD_CONFIG_FILE: path })).config.name, 'm9');
   t.is(await loadConfigFile(['--config-file='], {}), undefined);
@@ -203,7 +203,7 @@ test('invalid YAML, a file that is not a map, and duplicate keys are refused wit
 });
 
 test('a missing file and an unsuitable file are refused', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   await t.throwsAsync(loadConfigFile([`--config-file=${folder}/none`], {}), {
     instanceOf: ClusterError,
     message: `--config-file: open ${folder}/none: no such file or directory`,

@@ -1,18 +1,16 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { isFlagName } from '../../../cluster/config/flags/flags.js';
 import { findReplacementFlag } from '../../../cluster/config/flags/renamed.js';
 import { type FlagFinding, readMemberConfig } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 
-const run = promisify(execFile);
 const etcd = judge('etcd');
 
 etcd.test('all flags of the installed etcd are known', async (t) => {
-  const { stdout, stderr } = await run('etcd', ['--help']);
+  const { stdout, stderr } = await execute('etcd', ['--help']);
   const names = [...`${stdout}${stderr}`.matchAll(/^ {2}--([a-z0-9-]+)/gm)].map(([, name]) => name ?? '');
   t.true(names.length > 70);
   const unknown = names.filter((name) => !isFlagName(name) && findReplacementFlag(name) === undefined);
@@ -31,8 +29,8 @@ const firstComplaint = (args: readonly string[]): string => {
 
 /** The last thing that a real etcd says before it ends by itself. */
 async function refusalOf(t: ExecutionContext, args: readonly string[]): Promise<string> {
-  const cwd = await temporaryFolder(t);
-  const ended = run('etcd', ['--logger=zap', ...args], { cwd, timeout: 20_000 });
+  const cwd = temporaryFolder(t);
+  const ended = execute('etcd', ['--logger=zap', ...args], { cwd, timeout: 20_000 });
   const { stderr } = await ended.then(
     () => t.fail('etcd took what it should refuse') as never,
     (error: { stderr: string }) => error,

@@ -6,12 +6,12 @@ import { silentLogger } from '../../../cluster/logger.js';
 import { dataDir } from '../../../cluster/member/data/folder.js';
 import { Replica } from '../../../cluster/member/replica.js';
 import { initialClusterId, initialMembers } from '../../../cluster/members/members.js';
-import { temporaryFolder } from '../../support/certificates.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { SimulatedNetwork } from '../../simulation/network.js';
 import { Schedule } from '../../simulation/schedule.js';
 import { SlowDisk } from '../../simulation/slow-disk.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { seededRandom } from '../../support/seeded-random.js';
 
 export interface TimedReplica {
@@ -34,7 +34,7 @@ export interface Replicas {
 
 /** Starts a cluster with the default timeouts in simulated time. The test controls the speed of each disk. */
 export async function startReplicas(t: ExecutionContext, size: number): Promise<Replicas> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const schedule = new Schedule();
   const network = new SimulatedNetwork(schedule);
   network.hazards = { ...network.hazards, delayMsMax: 1 };

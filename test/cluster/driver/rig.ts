@@ -18,11 +18,11 @@ import type { PeerNetwork } from '../../../cluster/peers/network.js';
 import { PendingProposals } from '../../../cluster/proposals.js';
 import { Raft } from '../../../cluster/raft/raft.js';
 import type { Message } from '../../../cluster/raft/types.js';
-import { temporaryFolder } from '../../support/certificates.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { Schedule } from '../../simulation/schedule.js';
 import { SlowDisk } from '../../simulation/slow-disk.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { seededRandom } from '../../support/seeded-random.js';
 
 export const self = memberId(1n);
@@ -70,7 +70,7 @@ export async function buildRig(
   const disk = new SimulatedDisk(random);
   let syncMs = 0;
   const slowDisk = new SlowDisk(disk, (done) => schedule.at(0, syncMs, done));
-  const dir = dataDir(await temporaryFolder(t));
+  const dir = dataDir(temporaryFolder(t));
   await mkdir(dir.store, { recursive: true });
   const proposals = new PendingProposals(self, 0);
   const reads = new LinearizableReads(0, 200);

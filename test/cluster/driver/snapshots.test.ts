@@ -11,8 +11,8 @@ import { type DataDir, dataDir } from '../../../cluster/member/data/folder.js';
 import { MemberState } from '../../../cluster/member/state.js';
 import { index, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
 import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
-import { temporaryFolder } from '../../support/certificates.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { commandEntry, initial } from '../apply/replica.js';
 import { get, put } from '../store/operations.js';
 
@@ -52,7 +52,7 @@ class Follower {
   log: Log;
 
   static async make(t: ExecutionContext): Promise<Follower> {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const leader = dataDir(join(folder, 'leader'));
     const dir = dataDir(join(folder, 'follower'));
     for (const place of [leader.store, dir.store, dir.snapshots]) await mkdir(place, { recursive: true });

@@ -1,17 +1,16 @@
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import { parseAddress } from '../../../cluster/address.js';
 import { Listener } from '../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { judge } from '../../support/required-tools.js';
+import { execute } from '../../support/programs.js';
 import { frame, preface, rawConnection } from '../../support/raw-http2.js';
+import { judge } from '../../support/required-tools.js';
 import { startFront } from '../api/http/front.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
@@ -203,7 +202,7 @@ judge('etcdctl').test('etcdctl can use single members by their URLs', async (t) 
   const { url: endpoint } = await startFront(t);
   const env = { ...process.env, ETCDCTL_API: '3' };
   for (const words of [['endpoint', 'status'], ['endpoint', 'hashkv'], ['defrag']]) {
-    const { stdout } = await promisify(execFile)('etcdctl', [`--endpoints=${endpoint}`, ...words], { env });
+    const { stdout } = await execute('etcdctl', [`--endpoints=${endpoint}`, ...words], { env });
     t.true(stdout.includes(endpoint), stdout);
   }
 });

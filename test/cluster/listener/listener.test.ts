@@ -21,8 +21,9 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { Listener, type ListenerLimits } from '../../../cluster/listener/listener.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually, recordingLogger } from '../../support/eventually.js';
+import { recordingLogger } from '../../support/recording-logger.js';
 import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 import { contentsOf, folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
 async function listenOn(
@@ -175,7 +176,7 @@ const stranger = test.macro({
     for (let attempt = 0; attempt < 3; attempt++) {
       await t.throwsAsync(overHttp1(`https://127.0.0.1:${port}`, tls));
     }
-    await eventually('the warning', () => logger.warnings().length > 0);
+    await until('the warning', () => logger.warnings().length > 0);
     t.deepEqual(logger.warnings(), [`rejected connection on client endpoint: ${reason}`]);
     t.regex(String(logger.lines.find(({ level }) => level === 'warn')?.fields['remote-addr']), /^127\.0\.0\.1:\d+$/);
   },
@@ -205,7 +206,7 @@ test(
 test('plain HTTP to an https port is reported as such', async (t) => {
   const { port, logger } = await listenOn(t, identity(t).files);
   await t.throwsAsync(overHttp1(`http://127.0.0.1:${port}`));
-  await eventually('the warning', () => logger.warnings().length > 0);
+  await until('the warning', () => logger.warnings().length > 0);
   t.deepEqual(logger.warnings(), ['rejected connection on client endpoint: it spoke plain HTTP to an https port']);
 });
 
@@ -233,9 +234,9 @@ judge('openssl').test('openssl s_client cannot renegotiate TLS 1.2', async (t) =
   t.teardown(() => client.kill());
   let said = '';
   for (const output of [client.stdout, client.stderr]) output.on('data', (text) => (said += String(text)));
-  await eventually('the handshake is done', () => said.includes('Verify return code'));
+  await until('the handshake is done', () => said.includes('Verify return code'));
   client.stdin.write('R\n');
-  await eventually('the second handshake', () => /RENEGOTIATING.*(no renegotiation|verify return)/s.test(said));
+  await until('the second handshake', () => /RENEGOTIATING.*(no renegotiation|verify return)/s.test(said));
   t.regex(said, /no renegotiation/);
 });
 
@@ -265,7 +266,7 @@ test('the number of unfinished handshakes is limited, and they do not block othe
   );
   await Promise.all(silent.slice(1).map((socket) => once(socket, 'connect')));
   t.is(await overHttp2(url, tls), 'HTTP/2.0');
-  await eventually('the oldest to be closed', () => silent.filter(({ destroyed }) => destroyed).length === 2);
+  await until('the oldest to be closed', () => silent.filter(({ destroyed }) => destroyed).length === 2);
   t.deepEqual(logger.warnings(), ['too many connections in their handshake, closing the oldest']);
   for (const socket of silent) socket.destroy();
 });
@@ -347,7 +348,7 @@ test('renewed certificates and a new CA are used from the next handshake on, wit
 
   writeFileSync(authority.cert, otherAuthority);
   await t.throwsAsync(overHttp2(url, { ...old, ca: otherAuthority }), undefined, 'the old authority is out');
-  await eventually('the connection of the old authority to be closed', () => session.destroyed);
+  await until('the connection of the old authority to be closed', () => session.destroyed);
   t.true(logger.warnings().includes('closed a connection: its CA is no longer trusted'));
 });
 

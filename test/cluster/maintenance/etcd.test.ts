@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { EtcdClient } from '../../../cluster/client/client.js';
 import { type Revision, revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { leaseMethods } from '../../../cluster/wire/services.js';
 import { startEtcd } from '../../support/etcd.js';
+import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { calls, history, saved } from './history.js';
@@ -13,7 +12,6 @@ import { calls, history, saved } from './history.js';
 
 // The same history in ours and in a real etcd: the same checksums, and a snapshot of ours is a store of etcd's.
 
-const run = promisify(execFile);
 const etcd = judge('etcd', 'etcdctl');
 
 etcd.test('after every step of a history HashKV returns the same as etcd, at each revision', async (t) => {
@@ -53,7 +51,7 @@ etcd.test('etcdctl verifies our snapshot, and etcd starts with it', async (t) =>
   for (const stop of [0, half, length]) {
     for (const step of stop === 0 ? [] : history.slice(stop === half ? 0 : half, stop)) await step(ours);
     const file = await saved(t, ours, member.endpoint);
-    const { stdout } = await run('etcdctl', ['snapshot', 'status', file, '-w', 'json']);
+    const { stdout } = await execute('etcdctl', ['snapshot', 'status', file, '-w', 'json']);
     t.is((JSON.parse(stdout) as { revision: number }).revision, stop === 0 ? 0 : member.kv.revision);
     const restored = await startEtcd(t, undefined, file);
     const theirs = member.client({ endpoints: [restored.endpoint] });

@@ -8,7 +8,7 @@ import { revision } from '../../../cluster/numbers.js';
 import { everything, keysWithPrefix } from '../../../cluster/operations/kv.js';
 import type { Method } from '../../../cluster/wire/method.js';
 import { authMethods, kvMethods, leaseMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { del, put } from '../store/operations.js';
 
 export type Step = (client: EtcdClient) => Promise<unknown>;
@@ -143,7 +143,7 @@ export async function saved(
   token?: string,
 ): Promise<string> {
   client.useToken(token);
-  const path = join(await temporaryFolder(t), 'ours.db');
+  const path = join(temporaryFolder(t), 'ours.db');
   const file = createWriteStream(path);
   let expected: number | undefined;
   for await (const { bytes, remaining } of client.snapshot(endpoint)) {

@@ -1,7 +1,5 @@
-import { execFile } from 'node:child_process';
 import { appendFile, chown, copyFile, mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { readMemberConfig } from '../../../cluster/config/index.js';
@@ -13,16 +11,16 @@ import { restoreSnapshot, type SnapshotRestoreOptions } from '../../../cluster/m
 import { revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { snapshotStatus } from '../../../cluster/snapshots.js';
-import { temporaryFolder } from '../../support/certificates.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
+import { execute } from '../../support/programs.js';
+import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { access, answersOf, history, saved, signedIn } from './history.js';
 
 // What a snapshot holds, of ours or of a real etcd, is what a cluster of ours begins with.
 
-const run = promisify(execFile);
 const etcd = judge('etcd', 'etcdctl');
 
 function clientOf(t: ExecutionContext, endpoint: string): EtcdClient {
@@ -44,7 +42,7 @@ async function placeFor(
   file: string,
   rest: Partial<SnapshotRestoreOptions> = {},
 ): Promise<ChangeId> {
-  const dataDir = join(await temporaryFolder(t), 'data');
+  const dataDir = join(temporaryFolder(t), 'data');
   const [peerPort, port] = [await freePort(), await freePort()];
   const [peer, endpoint] = [`http://127.0.0.1:${peerPort}`, `http://127.0.0.1:${port}`];
   const members = [{ name: 'm1', peerUrls: [peer] }];
@@ -87,8 +85,8 @@ etcd.test(
     const theirs = clientOf(t, real.endpoint);
     await play(theirs);
     const expected = await answersOf(theirs);
-    const file = join(await temporaryFolder(t), 'etcd.db');
-    await run('etcdctl', ['--endpoints', real.endpoint, 'snapshot', 'save', file]);
+    const file = join(temporaryFolder(t), 'etcd.db');
+    await execute('etcdctl', ['--endpoints', real.endpoint, 'snapshot', 'save', file]);
     await real.stop();
     const onDisk = join(real.dataFolder, 'member/snap/db');
 
@@ -143,7 +141,7 @@ etcd.test('the status of a snapshot file is the same as in etcdctl', async (t) =
     [member.client(), member.endpoint],
   ] as const) {
     const file = await saved(t, client, endpoint);
-    const { stdout } = await run('etcdctl', ['snapshot', 'status', file, '-w', 'json']);
+    const { stdout } = await execute('etcdctl', ['snapshot', 'status', file, '-w', 'json']);
     const { hash, revision: latest, totalKey, totalSize } = JSON.parse(stdout) as Record<string, number>;
     const status = await snapshotStatus(file);
     t.like(status, { hash, revision: latest, rows: totalKey, size: totalSize, hasDigest: true });
@@ -204,7 +202,7 @@ test('members that are restored separately from one snapshot form one cluster, d
   const changeId = await placeFor(t, file);
   const peers = ['m1', 'm2', 'm3'].map((name, n) => ({ name, peerUrls: [`http://127.0.0.1:${2380 + n}`] }));
   const restoreAs = async (name: string, bump = 0) => {
-    const targets = [{ name, dataDir: join(await temporaryFolder(t), 'data') }];
+    const targets = [{ name, dataDir: join(temporaryFolder(t), 'data') }];
     return restoreSnapshot({ ...changeId.order, members: peers, targets, bump });
   };
   const [one, two, raised] = [await restoreAs('m1'), await restoreAs('m2'), await restoreAs('m2', 5)];

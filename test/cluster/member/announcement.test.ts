@@ -4,7 +4,7 @@ import test from 'ava';
 import { readMemberConfig } from '../../../cluster/config/index.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { Member } from '../../../cluster/member/member.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 
 test('clients are served once the log line is written that scripts wait for', async (t) => {
@@ -14,7 +14,7 @@ test('clients are served once the log line is written that scripts wait for', as
     '--name',
     'm1',
     '--data-dir',
-    await temporaryFolder(t),
+    temporaryFolder(t),
     '--initial-cluster',
     `m1=${peer}`,
     '--listen-client-urls',

@@ -6,7 +6,7 @@ import { MemberState } from '../../../cluster/member/state.js';
 import { Metrics } from '../../../cluster/metrics.js';
 import { leaseId, revision } from '../../../cluster/numbers.js';
 import type { Action } from '../../../cluster/operations/action.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { put } from '../apply/kv-words.js';
 import { commandEntry, entry } from '../apply/replica.js';
 
@@ -21,7 +21,7 @@ const actions: readonly Action[] = [
 ];
 
 test("applied entries are timed by etcd's operation names and by success, including failed compactions", async (t) => {
-  const store = await temporaryFolder(t);
+  const store = temporaryFolder(t);
   const metrics = new Metrics();
   const state = await MemberState.open(
     { root: store, log: store, store, snapshots: store },

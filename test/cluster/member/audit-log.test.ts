@@ -8,9 +8,9 @@ import type { AuditRecord } from '../../../cluster/api/audit.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { type LogFields, silentLogger } from '../../../cluster/logger.js';
 import { AuditLog } from '../../../cluster/member/logs/audit-log.js';
-import { temporaryFolder } from '../../support/certificates.js';
-import { until } from '../../support/until.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { onLinux } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 
 const rotation = { bytesMax: 0, filesMax: 0, daysMax: 0, localTime: false, compress: false };
 const record: AuditRecord = {
@@ -25,7 +25,7 @@ const record: AuditRecord = {
 };
 
 test('records are JSON lines in order, in a file that only the owner can read', async (t) => {
-  const path = join(await temporaryFolder(t), 'audit.log');
+  const path = join(temporaryFolder(t), 'audit.log');
   const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger });
   for (let n = 0; n < 100; n++) log.write({ ...record, revision: n });
   await log.close();
@@ -39,7 +39,7 @@ test('records are JSON lines in order, in a file that only the owner can read', 
 });
 
 test('no record is dropped while the disk works, however many arrive in a turn', async (t) => {
-  const path = join(await temporaryFolder(t), 'audit.log');
+  const path = join(temporaryFolder(t), 'audit.log');
   const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger });
   for (let n = 0; n < 25_000; n++) log.write(record);
   await log.close();
@@ -47,7 +47,7 @@ test('no record is dropped while the disk works, however many arrive in a turn',
 });
 
 onLinux.test('the limit applies while a write hangs, and no longer after it', async (t) => {
-  const path = join(await temporaryFolder(t), 'audit.log');
+  const path = join(temporaryFolder(t), 'audit.log');
   execFileSync('mkfifo', [path]);
   const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger, waitingMax: 10 });
   let count = 0;
@@ -89,7 +89,7 @@ onLinux.test('records wait if they cannot be written, and above a limit are drop
 });
 
 test('a file that cannot be opened is refused', async (t) => {
-  const path = join(await temporaryFolder(t), 'no', 'such', 'folder');
+  const path = join(temporaryFolder(t), 'no', 'such', 'folder');
   const error = t.throws(() => new AuditLog({ path, level: 'all', rotation, logger: silentLogger }));
   t.true(error instanceof ClusterError && error.code === 'flag-refused' && error.message.startsWith('--audit-log: '));
 });
@@ -103,7 +103,7 @@ const writer = `
 `;
 
 test('a killed member leaves complete lines', async (t) => {
-  const path = join(await temporaryFolder(t), 'audit.log');
+  const path = join(temporaryFolder(t), 'audit.log');
   const module = new URL('../../../cluster/member/logs/audit-log.js', import.meta.url).href;
   for (const _ of [1, 2]) {
     const child = spawn(process.execPath, ['--input-type=module', '-e', writer, module, path], { stdio: 'inherit' });

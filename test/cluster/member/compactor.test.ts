@@ -1,7 +1,7 @@
 import test from 'ava';
 import { systemClock } from '../../../cluster/clock.js';
 import { Compactor } from '../../../cluster/member/compactor.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/wait.js';
 
 const { signal } = new AbortController();
 

@@ -5,12 +5,12 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { nodeDisk } from '../../../cluster/log/node-disk.js';
 import { DataIdStore } from '../../../cluster/member/data/ids.js';
 import { withReplaceHint } from '../../../cluster/member/replace-hint.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const config = { name: 'm2', initialCluster: ['m1', 'm2', 'm3'].map((name) => ({ name, urls: [] })) };
 
 test('a damaged file of data ids is named, with the command that replaces the member', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const path = join(folder, 'data-ids.json');
   for (const text of ['', '{"confirmed":true,"mem', '\0\0', 'null', '{}', '{"confirmed":true,"members":{"x":"1"}}']) {
     await writeFile(path, text);
@@ -21,7 +21,7 @@ test('a damaged file of data ids is named, with the command that replaces the me
 });
 
 test('a file of data ids that cannot be opened is no reason to replace the member', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   await mkdir(join(folder, 'data-ids.json'));
   const error = await t.throwsAsync(DataIdStore.open(nodeDisk, folder), { instanceOf: ClusterError });
   t.regex(withReplaceHint(error, config).hint ?? '', /permissions/);

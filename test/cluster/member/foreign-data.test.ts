@@ -1,15 +1,13 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/certificates.js';
-import { until } from '../../support/until.js';
-import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
+import { execute } from '../../support/programs.js';
 import { main, quorate } from '../../support/quorate.js';
-
-const run = promisify(execFile);
+import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 
 interface Place {
   /** What both programs are started with. */
@@ -18,7 +16,7 @@ interface Place {
 }
 
 async function place(t: ExecutionContext): Promise<Place> {
-  const dataDir = join(await temporaryFolder(t), 'the data');
+  const dataDir = join(temporaryFolder(t), 'the data');
   const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
   const flags = [
     '--name',
@@ -38,7 +36,7 @@ async function place(t: ExecutionContext): Promise<Place> {
   ];
   const environment = { ...process.env, ETCDCTL_API: '3' };
   const etcdctl = async (...args: string[]): Promise<string> =>
-    (await run('etcdctl', ['--endpoints', client, '--command-timeout=1s', ...args], { env: environment })).stdout;
+    (await execute('etcdctl', ['--endpoints', client, '--command-timeout=1s', ...args], { env: environment })).stdout;
   return { flags, etcdctl };
 }
 
@@ -56,9 +54,9 @@ judge('etcd', 'etcdctl').test(
     t.timeout(120_000);
     const { flags, etcdctl } = await place(t);
     const succeeds = (...args: string[]) => etcdctl(...args).then(Boolean, () => false);
-    await whileRunning(t, spawn('etcd', flags, { stdio: 'ignore' }), () =>
-      until('etcd takes a key', () => succeeds('put', 'balance', '1000')),
-    );
+    await whileRunning(t, spawn('etcd', flags, { stdio: 'ignore' }), async () => {
+      await until('etcd takes a key', () => succeeds('put', 'balance', '1000'));
+    });
     const refused = await quorate(['serve', ...flags]);
     t.is(refused.code, 1);
     t.regex(
@@ -67,7 +65,7 @@ judge('etcd', 'etcdctl').test(
     );
 
     const command = /import it: (.*)/.exec(refused.stderr)?.[1] ?? '';
-    await run('sh', ['-c', `quorate() { "$0" '${main}' "$@"; }; ${command}`, process.execPath]);
+    await execute('sh', ['-c', `quorate() { "$0" '${main}' "$@"; }; ${command}`, process.execPath]);
     await whileRunning(t, spawn(process.execPath, [main, 'serve', ...flags], { stdio: 'ignore' }), async () => {
       await until('the included store serves', () => succeeds('get', 'balance'));
       t.is(await etcdctl('get', 'balance', '--print-value-only'), '1000\n');

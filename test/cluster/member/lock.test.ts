@@ -2,11 +2,11 @@ import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
 import { FolderLock } from '../../../cluster/member/data/lock.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { onLinux } from '../../support/required-tools.js';
 
 onLinux.test('a folder is locked until the lock is released', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const lock = await FolderLock.take(folder);
   await t.throwsAsync(FolderLock.take(folder), { message: /is using the data/ });
   lock.release();
@@ -15,7 +15,7 @@ onLinux.test('a folder is locked until the lock is released', async (t) => {
 });
 
 test('the lock of a deleted folder does not apply to a new folder', async (t) => {
-  const folder = join(await temporaryFolder(t), 'data');
+  const folder = join(temporaryFolder(t), 'data');
   // File systems reuse the numbers of free inodes at once.
   for (let round = 0; round < 20; round += 1) {
     await mkdir(folder);

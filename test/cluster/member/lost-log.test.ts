@@ -5,10 +5,10 @@ import { dataDir } from '../../../cluster/member/data/folder.js';
 import { openLog } from '../../../cluster/member/log-opening.js';
 import { withReplaceHint } from '../../../cluster/member/replace-hint.js';
 import { clusterId, memberId } from '../../../cluster/numbers.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 test('a member whose log is gone names the command that replaces it, or a snapshot if it is alone', async (t) => {
-  const dir = dataDir(await temporaryFolder(t));
+  const dir = dataDir(temporaryFolder(t));
   const identity = { clusterId: clusterId(1n), memberId: memberId(2n), name: 'm2' };
   const nobody = { voters: [], outgoing: [], learners: [] };
   const error = await t.throwsAsync(openLog(nodeDisk, dir, identity, nobody, 6), { instanceOf: ClusterError });

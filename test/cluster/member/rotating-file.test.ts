@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
 import { type FileRotationOptions, RotatingFile } from '../../../cluster/member/logs/rotating-file.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const rotation: FileRotationOptions = { bytesMax: 20, filesMax: 2, daysMax: 0, localTime: false, compress: false };
 const line = (text: string): Buffer => Buffer.from(`${text}\n`);
@@ -17,7 +17,7 @@ function clock(): () => Date {
 }
 
 test('a file is rotated before it exceeds its size limit, and a limited number of old files is kept', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const file = new RotatingFile(join(folder, 'audit.log'), rotation, clock());
   for (const digit of '123456') {
     file.append(line(digit.repeat(9)));
@@ -37,7 +37,7 @@ test('a file is rotated before it exceeds its size limit, and a limited number o
 });
 
 test('rotated files are compressed if this is configured', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const file = new RotatingFile(join(folder, 'm.log'), { ...rotation, compress: true }, clock());
   file.append(line('first, and nineteen'));
   await file.appendLater(line('second'));
@@ -49,7 +49,7 @@ test('rotated files are compressed if this is configured', async (t) => {
 });
 
 test('files older than the limit are removed, other files are not', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const foreign = ['m-notes.log', 'm-2026-11-26.log', 'other-2020-01-01T00-00-00.000.log'];
   for (const name of [...foreign, 'm-2026-11-19T00-00-00.000.log', 'm-2026-11-25T00-00-00.000.log']) {
     await writeFile(join(folder, name), 'x\n');
@@ -65,7 +65,7 @@ test('files older than the limit are removed, other files are not', async (t) =>
 });
 
 test('an incomplete last line of a killed process is removed', async (t) => {
-  const path = join(await temporaryFolder(t), 'm.log');
+  const path = join(temporaryFolder(t), 'm.log');
   await writeFile(path, `whole\n${'torn'.repeat(50_000)}`);
   const file = new RotatingFile(path, undefined);
   file.append(line('next'));
@@ -74,7 +74,7 @@ test('an incomplete last line of a killed process is removed', async (t) => {
 });
 
 test('devices and pipes are written to, but never rotated', async (t) => {
-  const fifo = join(await temporaryFolder(t), 'fifo');
+  const fifo = join(temporaryFolder(t), 'fifo');
   execFileSync('mkfifo', [fifo]);
   const reader = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
   t.teardown(() => closeSync(reader));

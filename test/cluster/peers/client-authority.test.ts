@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.js';
 import { contexts, heartbeat, introduce, openMember } from './peers.js';
 
@@ -49,7 +49,7 @@ for (const withDecoy of [false, true]) {
     const decoys = withDecoy ? [intermediate(folder, forger, { file: 'decoy', like: 'clients', days: 0 })] : [];
     for (const { cert } of decoys) {
       const expiresAt = Date.parse(new X509Certificate(readFileSync(cert)).validTo);
-      await eventually('the decoy has expired', () => Date.now() > expiresAt + 1000);
+      await until('the decoy has expired', () => Date.now() > expiresAt + 1000);
     }
     const one = await openMember(t, { id: 1n, files: member('m1', ordinary) });
     const two = await openMember(t, { id: 2n, files: member('m2', ordinary) });
@@ -57,9 +57,9 @@ for (const withDecoy of [false, true]) {
     introduce(one, two, forged);
 
     two.network.send([heartbeat(two, one, 1)]);
-    await eventually('a member with an ordinary intermediate CA is heard', () => contexts(one.heard).includes(1));
+    await until('a member with an ordinary intermediate CA is heard', () => contexts(one.heard).includes(1));
     forged.network.send([heartbeat(forged, one, 2)]);
-    await eventually('the forged member is rejected', () =>
+    await until('the forged member is rejected', () =>
       one.logger.lines.some(({ fields }) =>
         /^its certificate was issued by a CA that is not trusted for peer/.test(String(fields.reason)),
       ),

@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import type { Message } from '../../../cluster/raft/types.js';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 import { certified, contexts, heartbeat, introduce, type Member, openMember } from './peers.js';
 
@@ -18,7 +18,7 @@ async function openPair(t: ExecutionContext): Promise<readonly [Member, Member]>
 
 const hears = (from: Member, to: Member, context: number): Promise<boolean> => {
   from.network.send([heartbeat(from, to, context)]);
-  return eventually(`${to.peer.name} hearing ${context}`, () => contexts(to.heard).includes(context));
+  return until(`${to.peer.name} hearing ${context}`, () => contexts(to.heard).includes(context));
 };
 
 test('members with certificates of the same CA exchange complete messages in order', async (t) => {
@@ -41,7 +41,7 @@ test('members with certificates of the same CA exchange complete messages in ord
   await hears(one, two, 0);
   one.network.send([heartbeat(one, two, 1), large, heartbeat(one, two, 2)]);
   await hears(two, one, 3);
-  await eventually('the last', () => contexts(two.heard).includes(2));
+  await until('the last', () => contexts(two.heard).includes(2));
   const received = two.heard[2];
   t.deepEqual(
     two.heard.toSpliced(2, 1),
@@ -70,10 +70,10 @@ test('a message from another member than that of the certificate is dropped and 
   honest.network.setPeers([two.peer]);
   impostor.network.setPeers([honest.peer]);
   impostor.network.send([heartbeat(impostor, honest, 66)]);
-  const refusal = await eventually('the refusal', () => honest.logger.lines.find(({ level }) => level === 'warn'));
+  const refusal = await until('the refusal', () => honest.logger.lines.find(({ level }) => level === 'warn'));
   t.is(refusal.message, 'refused a stream from another member; its messages are dropped');
   t.is(String(refusal.fields.error), 'ClusterError: certificate "CN=m3" does not belong to member m2');
-  const told = await eventually('the news', () => impostor.logger.lines.find(({ level }) => level === 'warn'));
+  const told = await until('the news', () => impostor.logger.lines.find(({ level }) => level === 'warn'));
   t.is(told.message, 'peer refused the connection');
   two.network.setPeers([honest.peer]);
   await hears(two, honest, 1);
@@ -89,7 +89,7 @@ test('no messages are sent if another member answers at the address', async (t) 
   const one = await openMember(t, { id: 1n, files: files[0] ?? raise() });
   const two = await openMember(t, { id: 2n, files: files[1] ?? raise() });
   one.network.setPeers([two.peer, { id: memberId(3n), name: 'm3', urls: two.peer.urls }]);
-  const warning = await eventually('the warning', () => one.logger.lines.find(({ level }) => level === 'warn'));
+  const warning = await until('the warning', () => one.logger.lines.find(({ level }) => level === 'warn'));
   t.is(String(warning.fields.error), 'ClusterError: certificate "CN=m2" does not belong to member m3');
 });
 
@@ -100,7 +100,7 @@ test('a member of another cluster is refused, and both sides log it', async (t) 
   introduce(one, two);
   two.network.send([heartbeat(two, one, 1)]);
   for (const member of [one, two]) {
-    const refused = await eventually('the refusals', () => {
+    const refused = await until('the refusals', () => {
       const errors = member.logger.lines.map(({ fields }) => String(fields.error));
       return (
         errors.includes('ClusterError: this is cluster c1, not c2') &&
@@ -127,10 +127,8 @@ const stranger = test.macro({
       { ...one.peer, urls: [one.peer.urls[0]?.replace('https', who.startsWith('without') ? 'http' : 'https') ?? ''] },
     ]);
     two.network.send([heartbeat(two, one, 1)]);
-    await eventually('the rejection', () =>
-      one.logger.warnings().find((line) => line.startsWith('rejected connection')),
-    );
-    await eventually('another attempt', () => two.unreachable.length === 1);
+    await until('the rejection', () => one.logger.warnings().find((line) => line.startsWith('rejected connection')));
+    await until('another attempt', () => two.unreachable.length === 1);
     t.deepEqual(one.heard, []);
   },
 });
@@ -159,7 +157,7 @@ test('certificates and the CA are replaced without a restart or lost messages', 
   const taken = async (count: number) => {
     for (const { logger } of [one, two]) {
       const changes = () => logger.lines.filter(({ message }) => message.startsWith('TLS files changed, ')).length;
-      await eventually('the new files', () => changes() >= count);
+      await until('the new files', () => changes() >= count);
     }
   };
   const reconnected = async () => {
@@ -197,10 +195,10 @@ test('messages for an unreachable peer are limited: the latest are delivered, an
   const one = await openMember(t, { id: 1n, limits: { queueDisconnected: { messagesMax: 10, bytesMax: 1000 } } });
   one.network.setPeers([away.peer]);
   for (let context = 1; context <= 500; context++) one.network.send([heartbeat(one, away, context)]);
-  await eventually('being told', () => one.unreachable.length > 0);
+  await until('being told', () => one.unreachable.length > 0);
   const back = await openMember(t, { id: 2n, port: away.port });
   back.network.setPeers([one.peer]);
-  await eventually('the newest', () => contexts(back.heard).includes(500));
+  await until('the newest', () => contexts(back.heard).includes(500));
   t.deepEqual(contexts(back.heard), [491, 492, 493, 494, 495, 496, 497, 498, 499, 500]);
   t.deepEqual(one.unreachable, [away.peer.id]);
 });
@@ -210,7 +208,7 @@ test('a peer that starts is connected immediately, in both directions', async (t
   const gone = await openMember(t, { id: 2n });
   await gone.close();
   early.network.setPeers([gone.peer]);
-  await eventually('the failure', () => early.unreachable.length === 1);
+  await until('the failure', () => early.unreachable.length === 1);
   const late = await openMember(t, { id: 2n, port: gone.port });
   late.network.setPeers([early.peer]);
   t.true(await hears(early, late, 1));
@@ -220,7 +218,7 @@ test('a member that does not know its peers yet is contacted again soon, without
   const one = await openMember(t, { id: 1n, limits: { retryMaxMs: 100 } });
   const two = await openMember(t, { id: 2n });
   one.network.setPeers([two.peer]);
-  await eventually('the first refusal', () => one.unreachable.length === 1);
+  await until('the first refusal', () => one.unreachable.length === 1);
   introduce(one, two);
   t.true(await hears(one, two, 1));
   t.deepEqual(one.logger.warnings(), []);
@@ -232,9 +230,9 @@ test('messages to a starting member are delivered once it listens', async (t) =>
   const two = await openMember(t, { id: 2n, isStarting: true });
   introduce(one, two);
   one.network.send([heartbeat(one, two, 1)]);
-  await eventually('being turned away', () => one.unreachable.length === 1);
+  await until('being turned away', () => one.unreachable.length === 1);
   two.listen();
-  await eventually('the message', () => two.heard.length > 0);
+  await until('the message', () => two.heard.length > 0);
   t.deepEqual(two.heard, [heartbeat(one, two, 1)]);
 });
 
@@ -275,7 +273,7 @@ test('a peer whose packets are dropped is detected, and connected again afterwar
   one.network.setPeers([{ ...two.peer, urls: [tunnel.url] }]);
   await hears(one, two, 1);
   tunnel.swallow(true);
-  await eventually('being told', () => one.unreachable.length === 1);
+  await until('being told', () => one.unreachable.length === 1);
   tunnel.swallow(false);
   t.true(await hears(one, two, 2));
 });
@@ -287,9 +285,9 @@ test('no messages are exchanged with a removed peer', async (t) => {
   await hears(two, one, 2);
   one.network.setPeers([]);
   one.network.send([heartbeat(one, two, 3)]);
-  await eventually('the break', () => two.unreachable.length === 1);
+  await until('the break', () => two.unreachable.length === 1);
   two.network.send([heartbeat(two, one, 4)]);
-  await eventually('the refusal', () => two.logger.warnings().includes('peer refused the connection'));
+  await until('the refusal', () => two.logger.warnings().includes('peer refused the connection'));
   t.deepEqual(contexts(one.heard), [2]);
   t.deepEqual(contexts(two.heard), [1]);
 });
@@ -299,7 +297,7 @@ test('no callbacks are called after close, which takes a limited time', async (t
   introduce(one, two);
   await hears(one, two, 1);
   await one.close();
-  await eventually('the break', () => two.unreachable.length === 1);
+  await until('the break', () => two.unreachable.length === 1);
   t.deepEqual(one.unreachable, []);
 });
 
@@ -313,7 +311,7 @@ test('unknown clients on the peer port take a limited number of files, and do no
   t.teardown(() => {
     for (const socket of strangers) socket.destroy();
   });
-  await eventually('most are closed', () => strangers.filter(({ destroyed }) => !destroyed).length <= 128);
+  await until('most are closed', () => strangers.filter(({ destroyed }) => !destroyed).length <= 128);
   introduce(one, two);
   t.true(await hears(one, two, 1));
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { mayBeMemberCertificate } from '../../../cluster/tls/certificate-id.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 import { Revocations } from '../tls/revocations.js';
 import { contexts, heartbeat, introduce, type Member, openMember } from './peers.js';
@@ -24,11 +24,11 @@ function certified(t: ExecutionContext) {
 
 const hears = (from: Member, to: Member, context: number): Promise<boolean> => {
   from.network.send([heartbeat(from, to, context)]);
-  return eventually(`${to.peer.name} hearing ${context}`, () => contexts(to.heard).includes(context));
+  return until(`${to.peer.name} hearing ${context}`, () => contexts(to.heard).includes(context));
 };
 
 const warningOf = (member: Member, pattern: RegExp) =>
-  eventually(`${member.peer.name} warning of ${pattern.source}`, () =>
+  until(`${member.peer.name} warning of ${pattern.source}`, () =>
     member.logger.lines.find(
       ({ level, fields }) => level === 'warn' && pattern.test(`${fields.reason} ${fields.error}`),
     ),
@@ -51,9 +51,7 @@ test('no messages are exchanged with a member once its certificate is revoked', 
   const [before, heardByTwo] = [one.heard.length, two.heard.length];
   one.network.send([heartbeat(one, two, 3)]);
   two.network.send([heartbeat(two, one, 4)]);
-  await eventually('a refused attempt', () =>
-    one.logger.warnings().some((line) => line.startsWith('rejected connection')),
-  );
+  await until('a refused attempt', () => one.logger.warnings().some((line) => line.startsWith('rejected connection')));
   t.deepEqual([one.heard.length, two.heard.length], [before, heardByTwo]);
 });
 
@@ -75,7 +73,7 @@ test('no message is lost when a certificate is renewed and the old one is revoke
   }, 1);
   t.teardown(() => clearInterval(sending));
   const logged = (pattern: RegExp) =>
-    eventually(`both logging ${pattern.source}`, () =>
+    until(`both logging ${pattern.source}`, () =>
       [one, two].every(({ logger }) => logger.lines.some(({ message }) => pattern.test(message))),
     );
 
@@ -85,9 +83,7 @@ test('no message is lost when a certificate is renewed and the old one is revoke
   await logged(/^replaced the connection to peer/);
   revocations.revoke(old);
   revocations.write(crl);
-  await eventually('both reading the list', () =>
-    [one, two].every(({ material }) => material?.pair.revocation?.size === 1),
-  );
+  await until('both reading the list', () => [one, two].every(({ material }) => material?.pair.revocation?.size === 1));
   clearInterval(sending);
   await hears(one, two, sent + 1);
   await hears(two, one, sent + 1);
@@ -105,7 +101,7 @@ test('a connection stays in use if the new certificate is refused', async (t) =>
   introduce(one, two);
   await hears(two, one, 1);
   issue(folder, makeAuthority(folder, 'other'), { name: 'm2' });
-  await eventually('the warning', () => two.logger.warnings().some((line) => /keeping the old connection/.test(line)));
+  await until('the warning', () => two.logger.warnings().some((line) => /keeping the old connection/.test(line)));
   t.true(await hears(two, one, 2));
 });
 

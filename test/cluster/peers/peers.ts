@@ -10,8 +10,8 @@ import type { Message, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import type { CertificateRules } from '../../../cluster/tls/certificate-rules.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { recordingLogger } from '../../support/eventually.js';
 import { freePort } from '../../support/ports.js';
+import { recordingLogger } from '../../support/recording-logger.js';
 import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
 export const cluster = clusterId(0xc1n);

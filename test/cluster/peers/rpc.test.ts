@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 import { certified, introduce, type Member, openMember } from './peers.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -47,7 +47,7 @@ test('responses may arrive in any order', async (t) => {
     return new Promise((resolve) => open.set(text, () => resolve(bytes(`${text}!`))));
   });
   const answers = ['a', 'b', 'c'].map((text) => asked(one, two, text));
-  await eventually('three requests', () => open.size === 3);
+  await until('three requests', () => open.size === 3);
   for (const text of ['c', 'a', 'b']) open.get(text)?.();
   t.deepEqual(await Promise.all(answers), ['a!', 'b!', 'c!']);
 });
@@ -70,7 +70,7 @@ test('a request to an unreachable member fails immediately, and works again once
   });
   const unanswered = asked(one, two, 'sun');
   const broken = t.throwsAsync(unanswered, { code: 'connection-failed' });
-  await eventually('the request', () => isAsked);
+  await until('the request', () => isAsked);
   await two.close();
   await broken;
   await t.throwsAsync(asked(one, two, 'sun'), { code: 'connection-failed' });

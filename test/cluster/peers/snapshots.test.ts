@@ -13,9 +13,9 @@ import { decodeRpcResponse } from '../../../cluster/peers/rpc.js';
 import { snapshotPath } from '../../../cluster/peers/snapshots.js';
 import type { SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { quorate } from '../../../cluster/wire/generated/messages.js';
-import { eventually } from '../../support/eventually.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { Schedule } from '../../simulation/schedule.js';
+import { until } from '../../support/wait.js';
 import { folderOf } from '../tls/certificates.js';
 import { certified, contexts, heartbeat, introduce, type Member, mark, openMember } from './peers.js';
 
@@ -126,7 +126,7 @@ const damaged = test.macro({
     const refusal = await said;
     t.is(refusal?.code, 'snapshot-damaged');
     t.is(refusal?.message, `the snapshot from m1 ${what}`);
-    await eventually('the removal', () => leftovers(two).length === 0);
+    await until('the removal', () => leftovers(two).length === 0);
     await stream.closed;
   },
 });
@@ -141,9 +141,9 @@ test('a snapshot that ends before its checksum is removed', async (t) => {
   two.network.onSnapshot(async () => t.fail('it was handed over'));
   const { stream } = await sendParts(one, two, [head, { chunk }]);
   stream.end();
-  const { fields } = await eventually('the warning', () => two.logger.lines.find(({ level }) => level === 'warn'));
+  const { fields } = await until('the warning', () => two.logger.lines.find(({ level }) => level === 'warn'));
   t.is(String(fields.error), 'ClusterError: the snapshot from m1 ended after 9 bytes');
-  await eventually('the removal', () => leftovers(two).length === 0);
+  await until('the removal', () => leftovers(two).length === 0);
 });
 
 test('data after the checksum of a snapshot is ignored', async (t) => {
@@ -163,10 +163,10 @@ test('an interrupted sender leaves no files', async (t) => {
   two.network.onSnapshot(async () => t.fail('it was handed over'));
   const sending = one.network.sendSnapshot(two.peer.id, mark, await makeFile(t, 200));
   sending.catch(() => {});
-  await eventually('the beginning', () => leftovers(two).length === 1);
+  await until('the beginning', () => leftovers(two).length === 1);
   one.network.setPeers([]);
   t.is((await t.throwsAsync(sending, { instanceOf: ClusterError }))?.code, 'cancelled');
-  await eventually('the removal', () => leftovers(two).length === 0);
+  await until('the removal', () => leftovers(two).length === 0);
 });
 
 test('incomplete snapshots of a stopped member are removed when it starts', async (t) => {

@@ -6,8 +6,8 @@ import { encodeBatch } from '../../../cluster/peers/codec.js';
 import { helloHeaders } from '../../../cluster/peers/handshake.js';
 import { messagesPath } from '../../../cluster/peers/peer-link.js';
 import { snapshotPath } from '../../../cluster/peers/snapshots.js';
-import { eventually } from '../../support/eventually.js';
 import { freePort } from '../../support/ports.js';
+import { until } from '../../support/wait.js';
 import { heartbeat, type Member, openMember } from './peers.js';
 
 // A stream as somebody else might begin it, with node:http, byte by byte.
@@ -63,7 +63,7 @@ test('a stream begins with an HTTP upgrade, and then carries frames', async (t) 
   socket.write(frame.subarray(0, 3));
   await new Promise((resolve) => setTimeout(resolve, 20));
   socket.write(Buffer.concat([frame.subarray(3), framed(encodeBatch([heartbeat(one, two, 8)]))]));
-  await eventually('the messages', () => two.heard.length === 2);
+  await until('the messages', () => two.heard.length === 2);
   t.deepEqual(two.heard, [heartbeat(one, two, 7), heartbeat(one, two, 8)]);
 });
 
@@ -87,7 +87,7 @@ test('pings of a client that reads nothing are not answered if the answers would
   });
   socket.resume();
   socket.write(framed(encodeBatch([heartbeat(one, two, 7)])));
-  await eventually('the message', () => two.heard.length === 1);
+  await until('the message', () => two.heard.length === 1);
   // What comes now is what the system's buffers held.
   for (let before = -1; before !== givenBytes; await new Promise((resolve) => setTimeout(resolve, 200)))
     before = givenBytes;
@@ -157,9 +157,7 @@ test('an unexpected response to an upgrade is reported with a hint', async (t) =
   server.listen(port, '127.0.0.1');
   t.teardown(() => server.close());
   one.network.setPeers([{ id: memberId(2n), name: 'm2', urls: [`http://127.0.0.1:${port}`] }]);
-  const { message, fields } = await eventually('the warning', () =>
-    one.logger.lines.find(({ level }) => level === 'warn'),
-  );
+  const { message, fields } = await until('the warning', () => one.logger.lines.find(({ level }) => level === 'warn'));
   t.is(message, 'peer refused the connection');
   t.is(
     String(fields.error),

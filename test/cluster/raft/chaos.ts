@@ -1,10 +1,9 @@
 import { index, memberId } from '../../../cluster/numbers.js';
-import { RaftChecker } from './raft-checker.js';
 import { seededRandom } from '../../support/seeded-random.js';
+import { bytes } from './bytes.js';
+import { RaftChecker } from './raft-checker.js';
 import { type Packet, SimulatedCluster } from './simulated-cluster.js';
 import type { SimulatedMember } from './simulated-member.js';
-
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 type Act = readonly [weight: number, act: () => void];
 

@@ -2,11 +2,11 @@ import test from 'ava';
 import { index, memberId, noMember, term } from '../../../cluster/numbers.js';
 import { Raft } from '../../../cluster/raft/raft.js';
 import type { Membership } from '../../../cluster/raft/types.js';
+import { bytes } from './bytes.js';
 import { MemoryLog } from './memory-log.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 
 const ids = (...numbers: number[]) => numbers.map((id) => memberId(BigInt(id)));
-const bytes = (text: string) => new TextEncoder().encode(text);
 const joint: Membership = { voters: ids(1, 2, 3), outgoing: ids(1, 4, 5), learners: [] };
 
 function withMembership(membership: Membership, leader?: number) {

@@ -1,9 +1,9 @@
 import test from 'ava';
 import { index, memberId } from '../../../cluster/numbers.js';
+import { bytes } from './bytes.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 import type { SimulatedMember } from './simulated-member.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
 const grants = (member: SimulatedMember) => member.takeReads().map(({ context, index }) => [context, Number(index)]);
 
 function led(voters = 3) {

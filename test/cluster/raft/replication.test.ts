@@ -1,11 +1,11 @@
 import test from 'ava';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import type { Message } from '../../../cluster/raft/types.js';
+import { bytes } from './bytes.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 import type { SimulatedMember } from './simulated-member.js';
 
 const [one, two, three] = [memberId(1n), memberId(2n), memberId(3n)];
-const bytes = (text: string) => new TextEncoder().encode(text);
 const terms = ({ log }: SimulatedMember) => log.all().map((entry) => Number(entry.term));
 const noHints = { hintIndex: index(0), hintTerm: term(0) };
 type Append = Extract<Message, { kind: 'append' }>;

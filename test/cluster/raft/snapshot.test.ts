@@ -1,10 +1,9 @@
 import test from 'ava';
 import { index, memberId } from '../../../cluster/numbers.js';
+import { bytes } from './bytes.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 
 const three = memberId(3n);
-const bytes = (text: string) => new TextEncoder().encode(text);
-
 /** Member 3 has missed what members 1 and 2 have compacted. */
 function withLaggard() {
   const cluster = new SimulatedCluster(3);

@@ -1,9 +1,9 @@
 import test from 'ava';
 import { memberId, noMember } from '../../../cluster/numbers.js';
+import { bytes } from './bytes.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 
 const [two, three] = [memberId(2n), memberId(3n)];
-const bytes = (text: string) => new TextEncoder().encode(text);
 const findLeader = (cluster: SimulatedCluster, asSeenBy: number) => cluster.member(asSeenBy).raft.status().leader;
 
 test('leadership is transferred to an up-to-date member, although the others hear from the leader', (t) => {

@@ -1,20 +1,19 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { copyFile, mkdir, open, readdir, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import test from 'ava';
 import type { ClusterError } from '../../../cluster/errors.js';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
 import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-file.js';
+import { bytes } from '../../support/bytes.js';
 import { withMounts } from '../../support/mounts.js';
+import { execute } from '../../support/programs.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';
 
-const run = promisify(execFile);
-const bytes = (text: string): Buffer => Buffer.from(text);
 const textOf = (row: Uint8Array | undefined): string | undefined => row && Buffer.from(row).toString();
 
 test('reads see all layers: applied, being committed, and committed', async (t) => {
@@ -269,8 +268,8 @@ test('a missing or invalid snapshot is refused, and the store does not change', 
 withMounts().test('a full disk fails the commit without losing anything: the next commit writes it all', async (t) => {
   const folder = join(await freshFolder(t), 'small');
   await mkdir(folder);
-  await run('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', folder]);
-  t.teardown(() => run('umount', ['-l', folder]));
+  await execute('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', folder]);
+  t.teardown(() => execute('umount', ['-l', folder]));
   const path = join(folder, 'state.mdb');
   const ballast = await open(join(folder, 'ballast'), 'w');
   await ballast.write(Buffer.alloc(2_500_000));

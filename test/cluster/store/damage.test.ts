@@ -6,6 +6,7 @@ import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
 import { appliedIndexKey, backendTable } from '../../../cluster/store/inspection/row-hash.js';
 import { openLmdb, openLmdbTable } from '../../../cluster/store/tables/data-file.js';
+import { bytes } from '../../support/bytes.js';
 import { seeded } from '../log/fixtures.js';
 import { freshFolder, openBackend } from './folder.js';
 
@@ -14,8 +15,6 @@ import { freshFolder, openBackend } from './folder.js';
 const pageBytes = 4096;
 const damages = 300;
 const tables = ['keys', 'revisions', 'auth'];
-const bytes = (text: string): Buffer => Buffer.from(text);
-
 /** Leaves, branches, values with pages of their own and free pages; closed. With it all rows as they were at each index. */
 async function filled(t: ExecutionContext): Promise<{ path: string; states: ReadonlyMap<number, string> }> {
   const path = join(await freshFolder(t), 'data.mdb');

@@ -5,11 +5,11 @@ import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
+import { bytes } from '../../support/bytes.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';
 
-const bytes = (text: string): Buffer => Buffer.from(text);
 const entryOf = (row: Uint8Array | undefined): string | undefined =>
   row && Buffer.from(row).toString('latin1').split('/')[0];
 

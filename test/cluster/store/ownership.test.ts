@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
 import { chmod, chown } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { Backend } from '../../../cluster/store/index.js';
+import { execute } from '../../support/programs.js';
 import { freshFolder } from './folder.js';
 
 const nobody = 65_534;
@@ -24,6 +23,6 @@ test("a store opens although its lock file belongs to another user, as after roo
   await (await Backend.open({ path })).close();
   if (isRoot) for (const each of [folder, path]) await chown(each, nobody, nobody);
   await chmod(`${path}-lock`, 0o000);
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', openAsMember, path]);
+  const { stdout } = await execute(process.execPath, ['--input-type=module', '-e', openAsMember, path]);
   t.is(stdout, 'opened\n');
 });

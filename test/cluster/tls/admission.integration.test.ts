@@ -13,7 +13,8 @@ import { replacedCaSerial, toCertificateId } from '../../../cluster/tls/certific
 import type { CertificateRules } from '../../../cluster/tls/certificate-rules.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { eventually, recordingLogger } from '../../support/eventually.js';
+import { recordingLogger } from '../../support/recording-logger.js';
+import { until } from '../../support/wait.js';
 import { contentsOf, folderOf, issue, issueAuthority, makeAuthority, type Subject } from './certificates.js';
 import { type ListOptions, Revocations } from './revocations.js';
 
@@ -127,7 +128,7 @@ test('an open connection is closed when the intermediate CA is revoked', async (
   t.is(await ask(session), '2');
   revocations.revoke(between.cert);
   revocations.write(crl);
-  await eventually('the end', () => session.destroyed);
+  await until('the end', () => session.destroyed);
 });
 
 test('connections stay open when their CA gets a new certificate with the same key, and when other CAs are added or removed', async (t) => {
@@ -139,7 +140,7 @@ test('connections stay open when their CA gets a new certificate with the same k
   const old = readFileSync(authority.cert);
   const other = readFileSync(makeAuthority(folder, 'other').cert);
   writeFileSync(authority.cert, Buffer.concat([old, other]));
-  await eventually('the bundle', () => changes === 1);
+  await until('the bundle', () => changes === 1);
   const again = [
     'req',
     '-x509',
@@ -154,7 +155,7 @@ test('connections stay open when their CA gets a new certificate with the same k
   ];
   execFileSync('openssl', [...again, '-addext', 'basicConstraints=critical,CA:TRUE'], { stdio: 'pipe' });
   renameSync(`${authority.cert}.new`, authority.cert);
-  await eventually('the authority issued again', () => changes === 2);
+  await until('the authority issued again', () => changes === 2);
   t.is(await ask(session), '2');
   session.destroy();
 });
@@ -181,7 +182,7 @@ test('an unusable revocation list does not replace a valid one, and is logged on
   t.is(await answerTo(url, bob), '');
   new Revocations(folder, makeAuthority(folder, 'stranger')).write(crl);
   t.deepEqual([await answerTo(url, ann), await answerTo(url, bob)], ['2', '']);
-  await eventually('the warning', () => logger.warnings().some((line) => /cannot be used/.test(line)));
+  await until('the warning', () => logger.warnings().some((line) => /cannot be used/.test(line)));
   t.deepEqual([await answerTo(url, ann), await answerTo(url, bob)], ['2', '']);
   t.is(logger.warnings().filter((line) => /issued by a CA that is not trusted here/.test(line)).length, 1);
 });
@@ -271,7 +272,7 @@ test('a connection is closed when its certificate expires, others stay open', as
   if (short === undefined || long === undefined) throw new Error('two were connected');
   t.deepEqual(await Promise.all([ask(short), ask(long)]), ['2', '2']);
   days = 2;
-  await eventually('the connection is closed', () => short.destroyed);
+  await until('the connection is closed', () => short.destroyed);
   t.is(await ask(long), '2');
   t.true(logger.warnings().includes('closed a connection: its certificate has expired'));
   long.destroy();
@@ -297,7 +298,7 @@ for (const state of ['replaced', 'revoked'])
       const expired = new X509Certificate(
         execFileSync('openssl', ['x509', '-req', '-in', at('between.csr'), ...signer], { stdio: 'pipe' }),
       );
-      await eventually('the expiry', () => Date.now() > Date.parse(expired.validTo) + 1000);
+      await until('the expiry', () => Date.now() > Date.parse(expired.validTo) + 1000);
       const oldCa = new X509Certificate(readFileSync(at('old.crt')));
       const mixed = { ...old, cert: at('mixed.crt') };
       writeFileSync(mixed.cert, [new X509Certificate(readFileSync(old.cert)), expired, oldCa].join(''));
@@ -306,7 +307,7 @@ for (const state of ['replaced', 'revoked'])
       t.is(await ask(session), '2');
       revocations.revokeSerial(state === 'revoked' ? oldCa.serialNumber : replacedCaSerial(toCertificateId(oldCa)));
       revocations.write(crl);
-      await eventually('the end', () => session.destroyed);
+      await until('the end', () => session.destroyed);
       t.deepEqual(await Promise.all([old, mixed, next].map((files) => answerTo(url, files))), ['', '', '2']);
     },
   );

@@ -3,7 +3,8 @@ import { copyFileSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileS
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { eventually, recordingLogger } from '../../support/eventually.js';
+import { recordingLogger } from '../../support/recording-logger.js';
+import { until } from '../../support/wait.js';
 import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
 
 const pollMs = 20;
@@ -30,7 +31,7 @@ test('a new certificate on the disk is used automatically', async (t) => {
   const before = material.context;
   renameSync(next.key, files.key);
   renameSync(next.cert, files.cert);
-  await eventually('the change', () => changes === 1);
+  await until('the change', () => changes === 1);
   t.not(material.context, before);
   t.is(material.options.cert, readFileSync(files.cert, 'latin1'));
   t.is(logger.lines.at(-1)?.fields.serial, serialOf(files.cert));
@@ -42,7 +43,7 @@ test('a certificate without its key is logged once, the old one stays in use, an
   const good = material.context;
   const next = reissue(folder, authority);
   copyFileSync(next.cert, files.cert);
-  await eventually('the warning', () => logger.warnings().length > 0);
+  await until('the warning', () => logger.warnings().length > 0);
   for (let look = 0; look < 5; look++) material.refresh();
   t.deepEqual(logger.warnings(), [
     `TLS files changed but cannot be used, keeping the old ones: ${files.key}: does not belong to the certificate in ${files.cert}`,
@@ -120,7 +121,7 @@ test('files that cannot even be inspected leave the old ones in use, until they 
   // A loop of links makes stat fail for root too, as a closed folder does for others.
   rmSync(files.cert);
   symlinkSync(files.cert, files.cert);
-  await eventually('the warning', () => logger.warnings().length > 0);
+  await until('the warning', () => logger.warnings().length > 0);
   material.refresh();
   t.deepEqual(logger.warnings(), [
     `TLS files changed but cannot be used, keeping the old ones: ${files.cert}: cannot be read (ELOOP)`,
@@ -128,5 +129,5 @@ test('files that cannot even be inspected leave the old ones in use, until they 
   t.is(material.context, good);
   renameSync(next.key, files.key);
   renameSync(next.cert, files.cert);
-  await eventually('the change', () => material.context !== good);
+  await until('the change', () => material.context !== good);
 });

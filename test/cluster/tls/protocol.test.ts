@@ -14,7 +14,7 @@ import {
   cipherSuiteNames,
   type TlsProtocol,
 } from '../../../cluster/tls/protocol.js';
-import { recordingLogger } from '../../support/eventually.js';
+import { recordingLogger } from '../../support/recording-logger.js';
 import { contentsOf, folderOf, issue, makeAuthority } from './certificates.js';
 
 const suites = (...names: readonly string[]): readonly CipherSuite[] =>

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 import { startMember } from '../api/member.js';
 
 /** A way to the endpoint that can be cut while both ends stay up. */
@@ -40,7 +40,7 @@ test('the npm client etcd3 watches keys, prefixes and old revisions, and gets al
   await etcd.put('/b').value('unheard');
   await etcd.put('/a/1').value('two');
   await etcd.delete().key('/a/1');
-  await eventually('four events', () => heard.length === 4);
+  await until('four events', () => heard.length === 4);
   t.deepEqual(heard.splice(0), [
     '/a/0=past was undefined',
     '/a/1=one was undefined',
@@ -54,7 +54,7 @@ test('the npm client etcd3 watches keys, prefixes and old revisions, and gets al
   await etcd.put('/a/2').value('meanwhile');
   await back;
   await etcd.put('/a/3').value('after');
-  await eventually('two events', () => heard.length === 2);
+  await until('two events', () => heard.length === 2);
   t.deepEqual(heard, ['/a/2=meanwhile was undefined', '/a/3=after was undefined']);
   await watcher.cancel();
 });

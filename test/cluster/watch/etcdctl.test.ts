@@ -4,8 +4,8 @@ import type { ExecutionContext } from 'ava';
 import { connect } from '../../../cluster/client/client.js';
 import { revision } from '../../../cluster/numbers.js';
 import { startEtcd } from '../../support/etcd.js';
-import { eventually } from '../../support/eventually.js';
 import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 import { startMember } from '../api/member.js';
 
 /** `etcdctl watch …` until it has printed the last line that is expected; gives all that it printed. */
@@ -17,7 +17,7 @@ async function watched(endpoint: string, args: readonly string[], last: RegExp, 
   const exited = once(child, 'exit');
   child.stdin.write(input);
   try {
-    await eventually(`${last} of ${args.join(' ')}`, () => last.test(output));
+    await until(`${last} of ${args.join(' ')}`, () => last.test(output));
   } finally {
     child.kill('SIGKILL');
     await exited;

@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { int64ToNumber } from '../../../cluster/wire/fields.js';
 import type { etcdserverpb, mvccpb } from '../../../cluster/wire/generated/messages.js';
 import { watchMethods } from '../../../cluster/wire/services.js';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 
 type Request = etcdserverpb.WatchRequest.$Properties;
 type WatchMessage = etcdserverpb.WatchResponse;
@@ -105,17 +105,17 @@ export class WatchTalk {
 
   /** Once that many answers have come, all of them as text. */
   async received(count: number): Promise<string[]> {
-    await eventually(`answer ${count}, after ${JSON.stringify(this.texts)}`, () => this.answers.length >= count);
+    await until(`answer ${count}, after ${JSON.stringify(this.texts)}`, () => this.answers.length >= count);
     return this.texts;
   }
 
   async happened(count: number): Promise<string[]> {
-    await eventually(`event ${count}`, () => this.events.length >= count);
+    await until(`event ${count}`, () => this.events.length >= count);
     return this.events;
   }
 
   async ended(): Promise<string> {
-    return eventually('the end of the stream', () => this.end);
+    return until('the end of the stream', () => this.end);
   }
 }
 

@@ -2,7 +2,7 @@ import test from 'ava';
 import { noMember, revision } from '../../../cluster/numbers.js';
 import { deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
 import type { WatchHub } from '../../../cluster/watch/index.js';
-import { eventually } from '../../support/eventually.js';
+import { until } from '../../support/wait.js';
 import { startMember, type TestMember } from '../api/member.js';
 import { range, talkTo } from './talk.js';
 
@@ -61,9 +61,9 @@ test.serial('idle watchers get progress notifications with the latest revision, 
   talk.watch(range('b'));
   talk.watch({ ...range('c'), progressNotify: true, startRevision: 9 });
   const notices = (): Set<string> => new Set(talk.texts.filter((text) => !text.includes('created')));
-  await eventually('a notice', () => notices().has('0 at 2'));
+  await until('a notice', () => notices().has('0 at 2'));
   await client.put('other', '1');
-  await eventually('a notice of the new revision', () => notices().has('0 at 3'));
+  await until('a notice of the new revision', () => notices().has('0 at 3'));
   t.deepEqual([...notices()], ['0 at 2', '0 at 3']);
 });
 
@@ -170,7 +170,7 @@ test.serial(
       heard(1),
       Array.from({ length: 20 }, (_, n) => 10 * n + 9),
     );
-    await eventually('both being synced again', () => hub.size.unsynced === 0);
+    await until('both being synced again', () => hub.size.unsynced === 0);
     await writer.put('k7', 'at once');
     t.is((await talk.happened(222)).length, 222);
   },
@@ -187,7 +187,7 @@ test.serial('if the events of a client that does not read are compacted, it gets
   await writer.compact(revision(150));
   t.is(hubOf(state).size.unsynced, 1);
   talk.resume();
-  await eventually('the end of the watch', () => talk.texts.at(-1)?.includes('canceled'));
+  await until('the end of the watch', () => talk.texts.at(-1)?.includes('canceled'));
   t.is(talk.texts.at(-1), '0 at 0, canceled, compacted 150');
   const heard = talk.answers.flatMap(({ events }) => events.map(({ kv }) => Number(kv?.modRevision)));
   t.deepEqual(
@@ -207,7 +207,7 @@ test.serial('a stream continues after the client has ended its side, and ends wi
   await talk.received(2);
   talk.cancel();
   const hub = hubOf(state);
-  await eventually('all being gone', () => JSON.stringify(hub.size) === '{"streams":0,"watchers":0,"unsynced":0}');
+  await until('all being gone', () => JSON.stringify(hub.size) === '{"streams":0,"watchers":0,"unsynced":0}');
   t.pass();
 });
 

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/certificates.js';
-import { until } from '../../support/until.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePorts } from '../../support/ports.js';
+import { until } from '../../support/wait.js';
 import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.js';
 import { type CommandLine, execute } from '../processes.js';
 import { Authority, extensions } from './authority.js';
@@ -285,7 +285,7 @@ export class HandMadeCluster {
 
 /** A cluster that runs until the test ends. It needs etcd, etcdctl, openssl and curl. */
 export async function startHandMade(t: ExecutionContext, choices: Partial<Setup> = {}): Promise<HandMadeCluster> {
-  const cluster = await HandMadeCluster.start(await temporaryFolder(t), choices);
+  const cluster = await HandMadeCluster.start(temporaryFolder(t), choices);
   t.teardown(() => cluster.close());
   return cluster;
 }

@@ -1,13 +1,12 @@
 // What really runs, according to etcdctl, systemd and /proc.
 
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import pRetry from 'p-retry';
+import { execute } from '../../support/programs.js';
 import { Violation } from '../violation.js';
 import type { Host, Hosts } from './hosts.js';
 
 const succeeds = ({ network }: Hosts, program: string, ...args: readonly string[]): Promise<boolean> =>
-  promisify(execFile)(...network.admin(program, ...args)).then(
+  execute(...network.admin(program, ...args)).then(
     () => true,
     () => false,
   );

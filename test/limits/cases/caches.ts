@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { SignJWT } from 'jose';
 import { authMethods, kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/wait.js';
 import type { Client, Outcome } from '../client.js';
 import type { LimitCase } from '../limit-case.js';
 import { fill, inBatches, numberedKey, numberedKeys, times, transact } from '../loads.js';

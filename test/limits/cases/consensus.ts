@@ -1,5 +1,5 @@
 import { kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/wait.js';
 import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.js';
 import { type LimitCase, timeoutFactors } from '../limit-case.js';
 import { atOnce, inBatches, mebibyte, spread, times } from '../loads.js';

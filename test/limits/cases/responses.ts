@@ -1,7 +1,7 @@
 import type { ClientHttp2Stream } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { kvMethods, watchMethods } from '../../../cluster/wire/services.js';
-import { until } from '../../support/until.js';
+import { until } from '../../support/wait.js';
 import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.js';
 import { type LimitCase, timeoutFactors } from '../limit-case.js';
 import { atOnce, fill, inBatches, kibibyte, mebibyte, numberedKey, numberedKeys, spread } from '../loads.js';

@@ -9,8 +9,8 @@ import type { AccessEvent } from '../../../wizard/access/history/events.js';
 import { accessLog } from '../../../wizard/access/history/log.js';
 import { journalFolderIn } from '../../../wizard/access/records/journal.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { freePort } from '../../support/ports.js';
 import { plannedCluster, rootClient } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
 
 test("a reused name does not inherit the former user's roles, even if the log lacks the removal", (t) => {
   const approval = (role: string, at: string): AccessEvent[] =>

@@ -1,11 +1,8 @@
-import { execFile } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { execute } from '../../support/programs.js';
+import { judge } from '../../support/required-tools.js';
 
 /** A cluster that runs, and etcdctl with a kit of it. */
 async function live(t: ExecutionContext, engine: 'included' | 'etcd') {
@@ -17,7 +14,7 @@ async function live(t: ExecutionContext, engine: 'included' | 'etcd') {
     const [member] = cluster.members;
     const tls = [`--cacert=${kit('ca.crt')}`, `--cert=${kit(`${user}.crt`)}`, `--key=${kit(`${user}.key`)}`];
     const args = [`--endpoints=https://127.0.0.1:${member?.clientPort}`, ...tls, '--command-timeout=60s', ...words];
-    return (await run('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
+    return (await execute('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
   };
   return { cluster, etcdctl };
 }

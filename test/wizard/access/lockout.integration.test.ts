@@ -1,14 +1,11 @@
-import { execFile } from 'node:child_process';
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { temporaryFolder } from '../../support/certificates.js';
-import { handMadeEtcd } from '../../support/hand-made-etcd.js';
-import { judge } from '../../support/required-tools.js';
-import { runHere } from '../../support/quorate.js';
 import { etcdctlWith, succeed } from '../../support/filled-clusters.js';
-
-const execute = promisify(execFile);
+import { temporaryFolder } from '../../support/folders.js';
+import { handMadeEtcd } from '../../support/hand-made-etcd.js';
+import { execute } from '../../support/programs.js';
+import { runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 /** Issues `file`.crt and `file`.key with the CA in `folder`. */
 async function issue(folder: string, commonName: string, file: string): Promise<void> {
@@ -24,7 +21,7 @@ judge('etcd', 'etcdctl', 'openssl').test(
   async (t) => {
     t.timeout(180_000);
     const { folder, endpoints, asRoot, etcdctl, stop } = await handMadeEtcd(t, { asks: true });
-    const elsewhere = await temporaryFolder(t);
+    const elsewhere = temporaryFolder(t);
     await issue(folder, 'etcd-client', join(folder, 'client'));
     await issue(folder, 'backup-job', join(elsewhere, 'job'));
     const apiServer = etcdctlWith([

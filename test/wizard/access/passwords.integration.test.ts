@@ -1,8 +1,8 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 
 const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   t.timeout(180_000);

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { discardData, engines, etcdctlAs, succeed } from '../../support/filled-clusters.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 import { writeState } from '../../support/state.js';
 
 const judges = judge('etcd', 'etcdctl');

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { appliedCluster, rootClient } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { appliedCluster, eventually, rootClient } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 
 const many = 120;
 const steps = 4 * many;

@@ -1,12 +1,9 @@
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { execute } from '../../support/programs.js';
+import { judge } from '../../support/required-tools.js';
 
 /** The example in the documentation. */
 const example = /### Users for backups and monitoring\n\n```yaml\n(.*?)```/s.exec(
@@ -25,7 +22,10 @@ const mayDo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
     const tls = [`--cacert=${file('ca.crt')}`, `--cert=${file(`${user}.crt`)}`, `--key=${file(`${user}.key`)}`];
     const endpoint = `--endpoints=https://127.0.0.1:${cluster.members[0]?.clientPort}`;
     const said = ({ stdout, stderr }: { stdout: string; stderr: string }): string => stdout + stderr;
-    return run('etcdctl', [endpoint, ...tls, ...args], { env: { ...process.env, ETCDCTL_API: '3' } }).then(said, said);
+    return execute('etcdctl', [endpoint, ...tls, ...args], { env: { ...process.env, ETCDCTL_API: '3' } }).then(
+      said,
+      said,
+    );
   };
   const refused = /permission denied/;
   t.regex(await etcdctl('backup', 'put', '/app/x', '1'), /^OK/);

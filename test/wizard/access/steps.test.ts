@@ -2,14 +2,14 @@ import test from 'ava';
 import fc from 'fast-check';
 import { desiredAccess as decide } from '../../../wizard/access/desired/desired.js';
 import { declarationOnly } from '../../../wizard/access/desired/facts.js';
+import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from '../../../wizard/access/steps.js';
+import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 import {
   arePermissionsEqual,
   coversPermissions,
   type Permission,
   unionPermissions,
 } from '../../../wizard/client/permissions.js';
-import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from '../../../wizard/access/steps.js';
-import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 
 const keys = ['a', 'b', 'c', 'd'];
 const kind = fc.constantFrom('read', 'write', 'readwrite' as const);

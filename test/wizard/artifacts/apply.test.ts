@@ -8,8 +8,8 @@ import { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { validatePassword } from '../../../wizard/workspace/passwords.js';
-import { samplePlan } from '../../support/plans.js';
 import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.js';
+import { samplePlan } from '../../support/plans.js';
 
 interface Session {
   readonly dir: string;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
-import { judge } from '../../support/required-tools.js';
-import { samplePlan } from '../../support/plans.js';
-import { appliedCluster } from '../../support/local-cluster.js';
 import { filesBelow, keysBelow, serialsIn, temporaryFolder } from '../../support/folders.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+import { samplePlan } from '../../support/plans.js';
+import { judge } from '../../support/required-tools.js';
 
 const script = fileURLToPath(new URL('apply-once.js', import.meta.url));
 

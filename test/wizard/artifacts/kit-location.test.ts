@@ -5,9 +5,9 @@ import test from 'ava';
 import { kitEnvironment } from '#templates';
 import { addKitLookup, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
 import { packedKitFolderName } from '../../../wizard/operations/portal/kit-name.js';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 
 const settings = kitEnvironment({
   user: 'ann',

@@ -11,13 +11,13 @@ import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { engineNames } from '../../../wizard/plan/values.js';
 import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 import { podFaults, volumeWarnings } from '../../../wizard/runtime/statefulset/findings.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
 
 const pods = [0, 1, 2].map((at) => `{ name: demo-${at}, host: demo-${at}.demo.store.svc }`).join(', ');
 
 async function planned(t: ExecutionContext, cluster: string, members = pods) {
-  const dir = await temporaryFolder(t);
+  const dir = temporaryFolder(t);
   const plan = `version: 1
 cluster: { run: statefulset, kubernetes: { namespace: store }, ${cluster} }
 members: [${members}]

@@ -2,11 +2,11 @@ import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } f
 import type { ExecutionContext } from 'ava';
 import { readInstallation } from '../../../wizard/operations/upkeep/on-host/installation.js';
 import { CompanyPki } from '../../support/company-pki.js';
-import { judge } from '../../support/required-tools.js';
-import { main, runHere } from '../../support/quorate.js';
-import { openPane } from '../../support/tmux.js';
-import { appliedCluster, type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
 import { canWrite, certificateAt, copyKit, exits } from '../../support/kit-copies.js';
+import { appliedCluster, type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
+import { main, runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
+import { openPane } from '../../support/tmux.js';
 
 const { serial: test } = judge('openssl', 'etcd', 'etcdctl', 'tmux');
 

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { CompanyPki } from '../../support/company-pki.js';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 import { type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
 import { verifyServedChains } from './company-guide.js';
-import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 
 /** Creates the company's part of a hierarchy, and writes it to chain.crt. @returns the name of its lowest CA */
 function createChain(pki: CompanyPki, levels: number): string {

@@ -1,9 +1,9 @@
 import { CompanyPki } from '../../support/company-pki.js';
-import { judge } from '../../support/required-tools.js';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 import { rotateBetweenChains } from './company-chain.js';
 import { followCompanyGuide } from './company-guide.js';
-import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 
 const { serial } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 

@@ -2,12 +2,13 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { CompanyPki } from '../../support/company-pki.js';
+import { canWrite, copyOut, exits, type KitCopy, kitIn } from '../../support/kit-copies.js';
+import { type ClusterOptions, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
+import { main, quorate, runHere } from '../../support/quorate.js';
 import { RetryingClient } from '../../support/retrying-client.js';
 import { shell } from '../../support/shell.js';
-import { main, quorate, runHere } from '../../support/quorate.js';
-import { type ClusterOptions, eventually, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { canWrite, copyOut, exits, type KitCopy, kitIn } from '../../support/kit-copies.js';
+import { eventually } from '../../support/wait.js';
 
 const guide = readFileSync(new URL('../../../../docs/how-to/company-ca.md', import.meta.url), 'utf8');
 const blocks = [...guide.matchAll(/```sh\n(.*?)\n```/gs)].map(([, text = '']) =>

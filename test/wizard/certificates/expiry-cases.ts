@@ -5,7 +5,6 @@ import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import pRetry from 'p-retry';
-import { dayMs } from '#pki';
 import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { issueAdHocCertificate } from '../../../wizard/certificates/issue-one.js';
 import { readManagedCertificates } from '../../../wizard/certificates/managed.js';
@@ -15,6 +14,7 @@ import { parseIssueArguments } from '../../../wizard/certificates/single-request
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { noPassphrases, withDirAuthority } from '../../../wizard/workspace/authority.js';
+import { daysAgo } from '../../support/dates.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, runHere } from '../../support/quorate.js';
 
@@ -45,7 +45,6 @@ export const siteAt = (dir: string): Site => ({
   run: (line, ...words) => runHere([...line.split(' '), ...words, '--dir', dir]),
 });
 
-export const daysAgo = (days: number): Date => new Date(Date.now() - days * dayMs);
 const planOf = (dir: string) => parsePlanText(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), 'a plan').plan;
 const inThePast = (dir: string) => ({
   dir,

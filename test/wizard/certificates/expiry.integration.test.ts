@@ -4,20 +4,20 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { judge } from '../../support/required-tools.js';
-import { freePort } from '../../support/ports.js';
+import { daysAgo } from '../../support/dates.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { plannedCluster } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
+import { prepared } from '../../support/prepared-cluster.js';
 import { runHere, runHint } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { localCertificate } from '../portal/company-ca.js';
 import { joined, renews } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { prepared } from '../../support/prepared-cluster.js';
 import {
   applyLongAgo,
   caCase,
   checkExpiryCase,
-  daysAgo,
   dirCases,
   type ExpiryCase,
   fileCase,

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 // Each export is opened by the program that it is for.
 

@@ -17,9 +17,9 @@ import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { readSecret, type SecretInput } from '../../../wizard/cli/secret-input.js';
 import { Terminal } from '../../../wizard/cli/terminal.js';
-import { judge } from '../../support/required-tools.js';
 import { filesBelow, temporaryFolder } from '../../support/folders.js';
 import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { openPane } from '../../support/tmux.js';
 
 const openssl = judge('openssl');

@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../support/folders.js';
+import { plannedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { eventually, plannedCluster } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 
 /** What makes these CAs -> the extensions that they have. */
 const authorities = {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
-import { judge } from '../../support/required-tools.js';
 import { plannedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 
 const words = { QUORATE_CA_PASSPHRASE: 'correct horse' };
 

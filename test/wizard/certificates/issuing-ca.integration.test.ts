@@ -1,9 +1,9 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { CompanyPki } from '../../support/company-pki.js';
-import { judge } from '../../support/required-tools.js';
-import { plannedCluster } from '../../support/local-cluster.js';
 import { copyKit, exits } from '../../support/kit-copies.js';
+import { plannedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 
 const { serial: test } = judge('openssl');
 

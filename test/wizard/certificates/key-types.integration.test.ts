@@ -4,12 +4,12 @@ import { generateHybridIdentity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { supportsMlDsa } from '#pki';
 import { openCluster } from '../../../wizard/index.js';
-import { judge, unavailable } from '../../support/required-tools.js';
-import { keyTypesIn } from '../../support/keys.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
-import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
+import { keyTypesIn } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
+import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
+import { runHere } from '../../support/quorate.js';
+import { judge, unavailable } from '../../support/required-tools.js';
 
 const withMlDsa = supportsMlDsa() ? judge() : unavailable('this Node.js lacks ML-DSA', true);
 

@@ -6,10 +6,10 @@ import test, { type ExecutionContext } from 'ava';
 import type { Finding, Issued } from '#pki';
 import { parseEndpoints } from '../../../wizard/certificates/verify/endpoints.js';
 import { inspectEndpoint, type TlsProbeTarget } from '../../../wizard/certificates/verify/live.js';
-import { judge } from '../../support/required-tools.js';
 import { type Bench, bench, later } from '../../pki/setting.js';
-import { quorate } from '../../support/quorate.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { quorate } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 for (const engine of ['included', 'etcd'] as const) {
   judge(...(engine === 'etcd' ? ['etcd', 'etcdctl'] : [])).test(

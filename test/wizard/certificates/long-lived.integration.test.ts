@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { daysAgo } from '../../support/dates.js';
 import { plannedCluster, type TestCluster } from '../../support/local-cluster.js';
 
-const daysAgo = (days: number): Date => new Date(Date.now() - days * 86_400_000);
 const read = ({ at }: TestCluster, path: string): X509Certificate => new X509Certificate(readFileSync(at(path)));
 const longLived = (plan: string): string =>
   `${plan.replace('name: app,', 'name: app, longLived: true,')}pki: { longLived: true }\n`;

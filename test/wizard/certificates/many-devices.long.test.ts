@@ -2,12 +2,12 @@ import { X509Certificate } from 'node:crypto';
 import test from 'ava';
 import { newSerial } from '#pki';
 import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
+import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import { withDirLedger } from '../../../wizard/workspace/authority.js';
+import { daysAgo } from '../../support/dates.js';
 import { joined } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
-import { daysAgo } from './expiry-cases.js';
 
 test('among thousands of devices, status names only those that have stopped renewing', async (t) => {
   t.timeout(900_000);

@@ -2,12 +2,12 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lintFile, mlDsaKeyTypes, supportsMlDsa } from '#pki';
-import { judge, unavailable } from '../../support/required-tools.js';
-import { keyTypesIn } from '../../support/keys.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
-import { appliedCluster } from '../../support/local-cluster.js';
+import { keyTypesIn } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
+import { appliedCluster } from '../../support/local-cluster.js';
+import { runHere } from '../../support/quorate.js';
+import { judge, unavailable } from '../../support/required-tools.js';
 
 // ml-dsa.long.test.ts has the running cluster, OpenSSL and Go.
 

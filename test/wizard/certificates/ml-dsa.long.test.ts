@@ -1,14 +1,14 @@
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { mlDsaKeyTypes, supportsMlDsa } from '#pki';
-import { judge, unavailable } from '../../support/required-tools.js';
 import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
-import { shell } from '../../support/shell.js';
+import { copyOut } from '../../support/kit-copies.js';
+import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
+import { judge, unavailable } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
 import { beginMove } from '../portal/key-move.js';
 import { done, fails } from '../portal/kits.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { copyOut } from '../../support/kit-copies.js';
 
 // `.ci/install --long` installs OpenSSL 3.5 or later as openssl-pq, and Go 1.27 as go-1.27.
 

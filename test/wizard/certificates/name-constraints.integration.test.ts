@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { judge } from '../../support/required-tools.js';
 import { type Piece, workshop } from '../../pki/workshop.js';
-import { shell } from '../../support/shell.js';
 import { plannedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
 
 for (const engine of ['included', 'etcd'] as const) {
   judge('etcd', 'etcdctl', 'openssl').serial(

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { judge } from '../../support/required-tools.js';
 import { prepared } from '../../support/prepared-cluster.js';
+import { judge } from '../../support/required-tools.js';
 
 judge('etcd').test(
   'pki.peerDomain can be added while members run, and changed only while they are stopped',

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, type TLSSocket } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
+import { daysAgo } from '../../support/dates.js';
+import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { appliedCluster, eventually, type TestCluster } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 
 const dayMs = 86_400_000;
-const daysAgo = (days: number): Date => new Date(Date.now() - days * dayMs);
-
 const read = (cluster: TestCluster, path: string): string => readFileSync(cluster.at(path), 'utf8');
 const serialOf = (cluster: TestCluster, path: string): string => new X509Certificate(read(cluster, path)).serialNumber;
 const server = 'members/m1/etc/quorate/server';

@@ -1,20 +1,19 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
 import { connect } from 'node:tls';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
+import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
+import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
-import { appliedCluster, eventually, type TestCluster } from '../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { eventually } from '../../support/wait.js';
 
 /** etcdctl as the kit sets it up; at one member only where a port is given. */
 const command = (cluster: TestCluster, user: string, words: string, port?: number): [string, string[]] => {
   const one = port === undefined ? '' : `export ETCDCTL_ENDPOINTS=https://127.0.0.1:${port}; `;
   return ['sh', ['-c', `. ${cluster.at(`users/${user}/${user}.env`)}; ${one}exec etcdctl ${words}`]];
 };
-const etcdctl = (...args: Parameters<typeof command>): Promise<{ stdout: string }> => run(...command(...args));
+const etcdctl = (...args: Parameters<typeof command>): Promise<{ stdout: string }> => execute(...command(...args));
 
 const briefly = '--command-timeout=2s --dial-timeout=2s';
 

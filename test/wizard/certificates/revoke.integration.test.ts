@@ -15,9 +15,9 @@ import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
 import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, quorate, runHere, start } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 const openssl = judge('openssl');
 

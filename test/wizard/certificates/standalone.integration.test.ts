@@ -1,17 +1,16 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
-import { until } from '../../support/until.js';
-import { judge } from '../../support/required-tools.js';
 import { authority, ec, workshop } from '../../pki/workshop.js';
-import { freePort } from '../../support/ports.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { freePort } from '../../support/ports.js';
+import { execute } from '../../support/programs.js';
 import { runHere, runHint } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 
-const execute = promisify(execFile);
 const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { stdio: 'pipe' });
 
 function emptyDir(t: ExecutionContext) {

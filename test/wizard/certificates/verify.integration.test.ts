@@ -3,9 +3,9 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }

@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { completeCommandLine } from '../../../wizard/cli/completion/complete.js';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 const names = { users: ['root', 'app'], members: ['m1', 'm2'] };
 

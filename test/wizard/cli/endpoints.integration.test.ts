@@ -1,6 +1,6 @@
 import test from 'ava';
-import { runHere } from '../../support/quorate.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { runHere } from '../../support/quorate.js';
 
 test('commands that only talk to the store work with one endpoint and no DIR', async (t) => {
   const cluster = await appliedCluster(t, { count: 3 });

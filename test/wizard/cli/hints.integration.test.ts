@@ -5,8 +5,8 @@ import { monitoringFiles } from '#templates';
 import { readIsolationReason } from '../../../wizard/runtime/local/member-log.js';
 import { finalError, lastExitReason, meansLostData } from '../../../wizard/runtime/log-patterns.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { quorate, runHere, runHint } from '../../support/quorate.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
+import { quorate, runHere, runHint } from '../../support/quorate.js';
 
 test('hints of the PKI, the wizard and the store run as printed', async (t) => {
   const cluster = await plannedCluster(t, { dir: join(temporaryFolder(t), "ann's cluster") });

@@ -3,10 +3,10 @@ import { chmodSync, chownSync, utimesSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
-import { asRoot, judge } from '../../support/required-tools.js';
+import { appliedCluster, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { mountNamespace, withMountNamespace } from '../../support/mounts.js';
 import { main } from '../../support/quorate.js';
-import { appliedCluster, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
+import { asRoot, judge } from '../../support/required-tools.js';
 
 // What is wrong with a folder and the machine that it is on, through the command.
 

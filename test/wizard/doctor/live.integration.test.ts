@@ -1,17 +1,14 @@
-import { execFile } from 'node:child_process';
 import { appendFileSync, chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { examineUnmanagedCluster } from '../../../wizard/doctor/examine.js';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { execute as run } from '../../support/programs.js';
+import { judge } from '../../support/required-tools.js';
 
 const surroundings = (dir: string) => ({
   dir,

@@ -7,9 +7,9 @@ import { authorityFiles } from '#pki';
 import { missingMetricFindings, parseMetrics } from '../../../wizard/doctor/metrics.js';
 import { toDoctorReport } from '../../../wizard/doctor/skipped.js';
 import type { SkippedCheck } from '../../../wizard/errors/skipped.js';
-import { asRoot, judge } from '../../support/required-tools.js';
-import { main, runHere } from '../../support/quorate.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
+import { main, runHere } from '../../support/quorate.js';
+import { asRoot, judge } from '../../support/required-tools.js';
 import { examine, type Files } from './settings/examine.js';
 import { forClient, forServer, tutorial } from './tutorial.js';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePorts } from '../../support/ports.js';
 import { shell } from '../../support/shell.js';
 
@@ -37,7 +37,7 @@ export interface Tutorial {
 
 /** @param steps after the tutorial's own, which create ca, server, peer and client */
 export async function tutorial(t: ExecutionContext, steps = ''): Promise<Tutorial> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const run = async (lines: string): Promise<void> => {
     const { failed, stderr } = await shell(`cd ${folder}; ${functions}\n${lines}`);

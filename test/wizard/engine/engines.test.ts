@@ -1,10 +1,9 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { readMemberConfig } from '../../../cluster/config/index.js';
 import { readInitialAccess } from '../../../cluster/member/initial-access.js';
@@ -12,11 +11,12 @@ import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { desiredArtifacts } from '../../../wizard/artifacts/desired.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { engineNames } from '../../../wizard/plan/values.js';
-import { judge } from '../../support/required-tools.js';
-import { freePort } from '../../support/ports.js';
-import { verified } from '../../templates/systemd.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { samplePlan } from '../../support/plans.js';
+import { freePort } from '../../support/ports.js';
+import { execute } from '../../support/programs.js';
+import { judge } from '../../support/required-tools.js';
+import { verified } from '../../templates/systemd.js';
 
 // What apply writes is read by those it is for.
 
@@ -118,7 +118,7 @@ judge('etcd', 'etcdctl').test(
     }
     const etcdctl = async (user: string, command: string): Promise<string> => {
       const script = `. "$0"; exec etcdctl ${command}`;
-      return (await promisify(execFile)('sh', ['-c', script, join(dir, 'users', user, `${user}.env`)])).stdout;
+      return (await execute('sh', ['-c', script, join(dir, 'users', user, `${user}.env`)])).stdout;
     };
     const deadline = Date.now() + 60_000;
     let health = '';

@@ -1,7 +1,4 @@
 import test from 'ava';
-import { chosenPasswords, planFromAnswers } from '../../../wizard/interview/questions/answers.js';
-import { nextQuestion } from '../../../wizard/interview/questions/catalogue.js';
-import { Interview } from '../../../wizard/interview/questions/interview.js';
 import { parseMemberLine, printMemberLine } from '../../../wizard/cli/prompts/member-line.js';
 import {
   type Answer,
@@ -11,6 +8,9 @@ import {
   type Question,
 } from '../../../wizard/cli/prompts/question.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
+import { chosenPasswords, planFromAnswers } from '../../../wizard/interview/questions/answers.js';
+import { nextQuestion } from '../../../wizard/interview/questions/catalogue.js';
+import { Interview } from '../../../wizard/interview/questions/interview.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
 import { runModes } from '../../../wizard/plan/values.js';
 import { type PortProbe, withFreePorts } from '../../../wizard/runtime/ports.js';

@@ -1,8 +1,8 @@
 import test from 'ava';
+import type { Answer, Question, TextQuestion } from '../../../wizard/cli/prompts/question.js';
 import { planFromAnswers } from '../../../wizard/interview/questions/answers.js';
 import { nextQuestion } from '../../../wizard/interview/questions/catalogue.js';
 import { otherSetups } from '../../../wizard/interview/questions/other-setups.js';
-import type { Answer, Question, TextQuestion } from '../../../wizard/cli/prompts/question.js';
 import { taskGroups } from '../../../wizard/interview/questions/tasks.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';

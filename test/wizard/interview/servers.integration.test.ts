@@ -1,9 +1,9 @@
 import test from 'ava';
+import type { SetupChecks } from '../../../wizard/cli/prompts/machine-facts.js';
+import { WizardError } from '../../../wizard/errors/errors.js';
 import { planFromAnswers, serversText } from '../../../wizard/interview/questions/answers.js';
 import { nextQuestion } from '../../../wizard/interview/questions/catalogue.js';
 import { Interview } from '../../../wizard/interview/questions/interview.js';
-import type { SetupChecks } from '../../../wizard/cli/prompts/machine-facts.js';
-import { WizardError } from '../../../wizard/errors/errors.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { chooseAddresses } from '../../../wizard/plan/server-addresses.js';
 import { parseServerList } from '../../../wizard/plan/server-list.js';

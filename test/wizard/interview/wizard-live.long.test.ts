@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { judge } from '../../support/required-tools.js';
-import { freePorts } from '../../support/ports.js';
 import { plannedCluster } from '../../support/local-cluster.js';
+import { freePorts } from '../../support/ports.js';
 import { main, quorate } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { film, withoutChances } from '../../support/screens.js';
 import { answer, choose, openPane, type Pane, select } from '../../support/tmux.js';
 

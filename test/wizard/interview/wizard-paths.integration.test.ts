@@ -3,9 +3,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate, runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { film } from '../../support/screens.js';
 import { answer, choose, openPane, select } from '../../support/tmux.js';
 

@@ -1,11 +1,11 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { connect, openCluster } from '../../../wizard/index.js';
+import { plannedCluster } from '../../support/local-cluster.js';
+import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
+import { eventually } from '../../support/wait.js';
 import { etcdctlOf } from '../operations/members/etcdctl.js';
-import { eventually, plannedCluster } from '../../support/local-cluster.js';
 
 const library = new URL('../../../bundle/index.js', import.meta.url);
 
@@ -17,7 +17,7 @@ for (const engine of ['included', 'etcd'] as const)
     const etcdctl = (...words: string[]) => etcdctlOf(folder)(folder.members[0]?.clientPort, ...words);
     const program = `const { openCluster } = await import('${library}');
       await (await openCluster({ dir: process.argv[1] })).apply();`;
-    const output = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program, dir]);
+    const output = await execute(process.execPath, ['--input-type=module', '-e', program, dir]);
     t.deepEqual(output, { stdout: '', stderr: '' });
 
     const cluster = await openCluster({ dir });

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import * as library from '../../../wizard/index.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { eventually, plannedCluster } from '../../support/local-cluster.js';
+import { plannedCluster } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 
 /** Calls a function as JavaScript would, without its types. */
 const callOf = async (target: object, name: string, ...args: readonly unknown[]): Promise<unknown> =>

@@ -7,11 +7,11 @@ import test from 'ava';
 import { releaseInstallPath, writeReleaseFile } from '../../../wizard/packaging/archive.js';
 import { checkSelfContained, ownPlatform } from '../../../wizard/packaging/own-platform.js';
 import { version } from '../../../wizard/version.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { quorate } from '../../support/quorate.js';
 
 test("the release archive runs without this machine's Node.js and packages", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const path = join(folder, 'program.tar.gz');
   const written = await writeReleaseFile(path, ownPlatform());
   const content = readFileSync(path);
@@ -32,7 +32,7 @@ test("the release archive runs without this machine's Node.js and packages", asy
   const files = lines.filter((line) => !line.startsWith('d')).map((line) => line.split(' 08:15 ')[1]);
   t.deepEqual(files, files.toSorted());
 
-  const hosts = await temporaryFolder(t);
+  const hosts = temporaryFolder(t);
   execFileSync('tar', ['-xzf', path, '-C', hosts]);
   t.deepEqual(readdirSync(join(hosts, 'opt/quorate')), [version()]);
   const home = join(hosts, releaseInstallPath(version()));

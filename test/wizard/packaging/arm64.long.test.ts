@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { releaseInstallPath } from '../../../wizard/packaging/archive.js';
 import { version } from '../../../wizard/version.js';
-import { temporaryFolder } from '../../support/certificates.js';
-import { until } from '../../support/until.js';
-import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { quorate } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 
 // Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
 
 judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
   t.timeout(600_000);
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const archive = join(folder, 'quorate.tar.gz');
   const built = await quorate(['program', archive, '--arch', 'arm64'], '', { XDG_CACHE_HOME: folder });
   t.is(built.code, 0, built.stderr);

@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream, existsSync } from 'node:fs';
@@ -6,16 +5,16 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { installEtcdTools } from '../../../wizard/engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../../../wizard/engine/etcd-versions.js';
 import { downloadNode } from '../../../wizard/packaging/downloads.js';
-import { temporaryFolder } from '../../support/certificates.js';
-import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { withMounts } from '../../support/mounts.js';
 import { freePorts } from '../../support/ports.js';
+import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { writeEtcdMirror } from './etcd-mirror.js';
 
 test.serial('a downloaded Node.js is verified, and then kept for runs without a network', async (t) => {
@@ -24,7 +23,7 @@ test.serial('a downloaded Node.js is verified, and then kept for runs without a 
   const server = createServer((request, response) => response.end(request.url?.endsWith('.txt') ? sums : content));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   process.env.NODEJS_ORG_MIRROR = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  process.env.XDG_CACHE_HOME = await temporaryFolder(t);
+  process.env.XDG_CACHE_HOME = temporaryFolder(t);
   const options = { signal: AbortSignal.timeout(60_000), progress: () => {} };
   const download = (version = '24.1.0') => downloadNode(version, 'arm64', options);
 
@@ -38,7 +37,7 @@ test.serial('a downloaded Node.js is verified, and then kept for runs without a 
 
 judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs members on this machine', async (t) => {
   t.timeout(120_000);
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   writeEtcdMirror(folder, defaultEtcdVersion);
   const tunnels: (string | undefined)[] = [];
   const server = createServer(({ url = '' }, response) => {
@@ -60,8 +59,7 @@ judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs 
     QUORATE_ETCD_MIRROR: 'http://me:secret@mirror.invalid/moved',
     HTTP_PROXY: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
   };
-  const run = (...args: readonly string[]) =>
-    promisify(execFile)(process.execPath, [main, ...args], { env: environment });
+  const run = (...args: readonly string[]) => execute(process.execPath, [main, ...args], { env: environment });
   await t.throwsAsync(run('init', '--etcd', '3.5.0', '--yes'), {
     message: /can't download http:\/\/mirror\.invalid\S+: HTTP status 404/,
   });
@@ -94,16 +92,14 @@ judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs 
 (judge('etcd').present ? withMounts() : judge('etcd')).test(
   'an etcd binary is accepted although the temporary folder is noexec',
   async (t) => {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const module = new URL('../../../wizard/packaging/etcd.js', import.meta.url);
     const script = `import('${module}').then(({ readEtcd }) => readEtcd(process.argv[1], {})).then(({ version }) => version, ({ message }) => message).then(console.log)`;
     const shell =
       'mount -t tmpfs -o noexec none "$TMPDIR"; cp "$(command -v etcd)" "$TMPDIR"; for file in "$(command -v etcd)" "$TMPDIR/etcd"; do "$@" "$file"; done';
-    const { stdout } = await promisify(execFile)(
-      'unshare',
-      ['--mount', 'sh', '-ec', shell, 'sh', process.execPath, '-e', script],
-      { env: { ...process.env, TMPDIR: folder } },
-    );
+    const { stdout } = await execute('unshare', ['--mount', 'sh', '-ec', shell, 'sh', process.execPath, '-e', script], {
+      env: { ...process.env, TMPDIR: folder },
+    });
     t.regex(stdout, /^3\.\d+\.\d+\n.*\(noexec\)\n$/);
   },
 );

@@ -1,23 +1,21 @@
-import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { version } from '../../../wizard/version.js';
-import { temporaryFolder } from '../../support/certificates.js';
-import { until } from '../../support/until.js';
-import { asRoot } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePorts } from '../../support/ports.js';
+import { execute as run } from '../../support/programs.js';
 import { quorate } from '../../support/quorate.js';
+import { asRoot } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 
 // What `quorate program` writes, in the hands of the programs that install it.
 
-const run = promisify(execFile);
 const imageBytesMax = 120_000_000;
 
 async function written(t: ExecutionContext, name: string): Promise<string> {
-  const path = join(await temporaryFolder(t), name);
+  const path = join(temporaryFolder(t), name);
   const { code, stdout, stderr } = await quorate(['program', path]);
   t.is(code, 0, stderr);
   t.is(stdout, `${path}\n`);
@@ -25,7 +23,7 @@ async function written(t: ExecutionContext, name: string): Promise<string> {
 }
 
 asRoot('dpkg').test('dpkg installs the package, checks its files, and leaves nothing when it removes it', async (t) => {
-  const root = await temporaryFolder(t);
+  const root = temporaryFolder(t);
   const dpkg = (...args: string[]) => run('dpkg', [`--root=${root}`, '--force-depends', ...args]);
   for (const folder of ['updates', 'info']) mkdirSync(join(root, 'var/lib/dpkg', folder), { recursive: true });
   writeFileSync(join(root, 'var/lib/dpkg/status'), '');
@@ -50,7 +48,7 @@ function manifestIn(host: string, manifest: string): string {
 asRoot('podman', 'runc').test(
   'podman runs the manifest of a static pod with the image, also on data of another user',
   async (t) => {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const settings = join(folder, 'containers.conf');
     // More than some machines allow is podman's default.
     writeFileSync(settings, '[containers]\ndefault_ulimits = ["nofile=5000:5000", "nproc=5000:5000"]\n');

@@ -1,13 +1,10 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { parse } from 'yaml';
-import { judge } from '../../support/required-tools.js';
-import { runHere } from '../../support/quorate.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { execute as run } from '../../support/programs.js';
+import { runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 judge('etcdctl').test(
   'quorate kubeadm makes the API server a user of a running cluster, and gathers its files and nothing else',

@@ -4,12 +4,12 @@ import { cpSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
 import { mainScriptPath } from '../../../wizard/version.js';
-import { temporaryFolder } from '../../support/certificates.js';
-import { until } from '../../support/until.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
+import { until } from '../../support/wait.js';
 
 test('a member runs on after its program was removed: metrics, JSON and passwords work', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const installation = join(folder, 'program');
   const root = resolve(mainScriptPath, '../../..');
   for (const path of ['package.json', 'dist/bundle'])

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { packCompressedTar, type TarEntry } from '../../../wizard/packaging/tar.js';
-import { temporaryFolder } from '../../support/certificates.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const long = Array.from({ length: 9 }, (_, index) => `folder-${index}-of-a-long-path`).join('/');
 
 test('tar unpacks what was packed, also at paths that do not fit into one field', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const entries: readonly TarEntry[] = [
     { path: 'empty', mode: 0o700 },
     { path: 'text', mode: 0o644, content: 'größe\n' },

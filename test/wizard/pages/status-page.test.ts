@@ -1,14 +1,13 @@
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { buildAccessMatrix } from '../../../wizard/access/matrix.js';
 import { fromPlanPermission } from '../../../wizard/client/permissions.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
-import { judge } from '../../support/required-tools.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { execute } from '../../support/programs.js';
+import { judge } from '../../support/required-tools.js';
 
 const now = new Date('2030-06-15T12:00:00Z');
 const dayMs = 86_400_000;
@@ -81,7 +80,7 @@ judge('chromium').test("in a browser, the page fits a phone's width, and runs no
   const measure = '<script>document.body.dataset.widths = [document.documentElement.scrollWidth, innerWidth]</script>';
   writeFileSync(file, text.replace('</body>', `${measure}</body>`));
   const options = ['--headless', '--no-sandbox', '--disable-gpu', '--window-size=500,1000', '--dump-dom'];
-  const { stdout } = await promisify(execFile)('chromium', [...options, `file://${file}`], { maxBuffer: 1 << 24 });
+  const { stdout } = await execute('chromium', [...options, `file://${file}`], { maxBuffer: 1 << 24 });
   const [, content, visible] = /data-widths="(\d+),(\d+)"/.exec(stdout) ?? [];
   t.true(Number(content) <= Number(visible), `${content} of ${visible}`);
   t.regex(stdout, /<title>[^<]*&lt;script&gt;/);

@@ -5,8 +5,8 @@ import { classicalKeyTypes } from '#pki';
 import type { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import { cipherSuites } from '../../../wizard/plan/values.js';
-import { judge } from '../../support/required-tools.js';
 import { plannedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 
 const ecdsa = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
 const rsa = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';

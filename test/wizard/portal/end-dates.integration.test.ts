@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judge } from '../../support/required-tools.js';
 import { runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { portalHere } from './here.js';
 import { done, fails, joinWith, jsonOf, renews, writes } from './kits.js';
 

@@ -1,7 +1,7 @@
+import { rootClient } from '../../support/local-cluster.js';
+import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { inKit } from '../../support/shell.js';
-import { runHere } from '../../support/quorate.js';
-import { rootClient } from '../../support/local-cluster.js';
 import { portalHere } from './here.js';
 import { done, fileOf, jsonOf, type Kit } from './kits.js';
 

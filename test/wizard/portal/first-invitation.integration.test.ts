@@ -3,11 +3,12 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { parse } from 'yaml';
-import { judge } from '../../support/required-tools.js';
+import { appliedCluster } from '../../support/local-cluster.js';
 import { freePorts } from '../../support/ports.js';
 import { main } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { answer, choose, openPane } from '../../support/tmux.js';
-import { appliedCluster, eventually } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 import { done } from './kits.js';
 
 judge('tmux', 'etcdctl', 'curl', 'prometheus').test(

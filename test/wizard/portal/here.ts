@@ -3,8 +3,8 @@ import type { ExecutionContext } from 'ava';
 import { journalFolderIn } from '../../../wizard/access/records/journal.js';
 import { Portal } from '../../../wizard/portal/server/portal.js';
 import { servePortal } from '../../../wizard/portal/server/server.js';
-import { freePort } from '../../support/ports.js';
 import { appliedCluster, type ClusterOptions } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
 import { done } from './kits.js';
 import type { TestPortal } from './portal.js';
 

@@ -1,11 +1,11 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { execute } from '../../support/programs.js';
+import { quorate } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
-import { quorate } from '../../support/quorate.js';
-import { eventually } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 const joining = ({ home }: TestPortal, { link, code, name }: Invitation, folder = name) =>
@@ -31,7 +31,7 @@ for (const engine of ['included', 'etcd'] as const) {
       t.is(renewed.code, 0, renewed.stderr);
       t.not(readFileSync(join(folder, 'ann.crt'), 'utf8'), first);
       // With curl alone.
-      await promisify(execFile)('sh', [join(folder, 'renew.sh')]);
+      await execute('sh', [join(folder, 'renew.sh')]);
       t.is((await inKit(folder, 'ann', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
       const { users } = JSON.parse((await cluster.run(['user', 'list', '--json'])).stdout);
       t.like(users[2], { name: 'ann', key: 'portal' });

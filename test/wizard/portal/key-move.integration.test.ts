@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
-import { judge } from '../../support/required-tools.js';
 import { keyTypesIn } from '../../support/keys.js';
-import { shell } from '../../support/shell.js';
 import { runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts, withOldScript } from './key-move.js';
 import { done, isRejected, joined, jsonOf, renews, writes } from './kits.js';

@@ -2,11 +2,11 @@
 
 import { chmodSync, chownSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../../support/until.js';
-import { asRoot, judge } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere, start } from '../../support/quorate.js';
+import { asRoot, judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
+import { until } from '../../support/wait.js';
 import { portalHere } from './here.js';
 import { fileOf, joined, writes } from './kits.js';
 

@@ -3,9 +3,10 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Download } from 'playwright-core';
-import { inKit, type ShellResult, shell } from '../../support/shell.js';
-import { runHere } from '../../support/quorate.js';
+import { kitWrites } from '../../support/etcdctl.js';
 import type { TestCluster } from '../../support/local-cluster.js';
+import { runHere } from '../../support/quorate.js';
+import { inKit, type ShellResult, shell } from '../../support/shell.js';
 import type { TestPortal as AnyPortal } from './portal.js';
 
 type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;
@@ -47,8 +48,8 @@ export async function joined(t: ExecutionContext, portal: TestPortal, name: stri
 export const writes = async ({ folder, name }: Kit, seconds = 20): Promise<boolean> =>
   !(await inKit(folder, name, `etcdctl --dial-timeout ${seconds}s --command-timeout ${seconds}s put /app/x y`)).failed;
 
-/** etcdctl retries a rejected handshake until its time limit. */
-export const isRejected = async (kit: Kit): Promise<boolean> => !(await writes(kit, 2));
+export const isRejected = async ({ folder, name }: Kit): Promise<boolean> =>
+  !(await kitWrites(folder, name, '/app/x', 2));
 
 export const renews = async ({ folder }: Kit): Promise<boolean> => !(await shell(`sh ${folder}/renew.sh`)).failed;
 

@@ -1,10 +1,10 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import { parseInvitationLink } from '../../../wizard/operations/portal/contact.js';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { submitInvitationCode } from '../../../wizard/portal/client/join.js';
 import { hashCode, newId } from '../../../wizard/portal/codes.js';
+import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import { rootClient } from '../../support/local-cluster.js';
 import { recordsOf, runningPortal } from './portal.js';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { judge } from '../../support/required-tools.js';
 import { workshop } from '../../pki/workshop.js';
-import { shell } from '../../support/shell.js';
 import { quorate, runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
 import { runningPortal } from './portal.js';
 
 // A user has the same name for the portal and for commands as for the store: the last common name, as it is written.

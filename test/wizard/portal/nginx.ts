@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { tryConnect } from '../../../wizard/client/transport.js';
-import { freePort } from '../../support/ports.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { eventually } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
+import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 
 /** nginx with a certificate of its own, which passes /etcd/ on as docs/how-to/portal.md says. @returns the portal's URL there */

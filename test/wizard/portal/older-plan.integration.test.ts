@@ -1,7 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { withoutUser } from '../../../wizard/plan/edit-text.js';
-import { judge } from '../../support/required-tools.js';
 import { main } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { choose, openPane } from '../../support/tmux.js';
 import { done, fails, isRejected, joined, joinWith, renews, writes } from './kits.js';
 import { runningPortal } from './portal.js';

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judge } from '../../support/required-tools.js';
 import { quorate } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 import { runningPortal } from './portal.js';
 
 judge('openssl', 'curl').test(

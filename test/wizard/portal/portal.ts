@@ -1,15 +1,21 @@
 import assert from 'node:assert';
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { PortalRecords } from '../../../wizard/access/records/invitations.js';
 import { deriveRecordKey, EncryptedStore } from '../../../wizard/access/records/sealed.js';
+import {
+  appliedCluster,
+  type ClusterOptions,
+  plannedCluster,
+  rootClient,
+  type TestCluster,
+} from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
+import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
-import { appliedCluster, type ClusterOptions, plannedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 
 /** What `quorate invite --json` prints. */
 export interface Invitation {
@@ -70,7 +76,7 @@ export async function runningPortal(
     t.is(up.code, 0, up.stderr);
   } else
     for (const words of [['apply'], ['up', '--detach']])
-      await promisify(execFile)(process.execPath, [program, ...words, '--dir', cluster.dir]);
+      await execute(process.execPath, [program, ...words, '--dir', cluster.dir]);
   const events: TestPortal['events'][number][] = [];
   const start = async (bin = main) => {
     const child = spawn(process.execPath, [bin, 'portal', '--dir', cluster.dir], {

@@ -5,8 +5,8 @@ import { createServer } from 'node:https';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Provider } from 'oidc-provider';
-import { freePort } from '../../support/ports.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { freePort } from '../../support/ports.js';
 import type { SignInOfTest } from './portal.js';
 
 /** Somebody in the company's directory. */

@@ -4,8 +4,8 @@ import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '#cluster';
 import { hashCode } from '../../../wizard/portal/codes.js';
 import { Portal } from '../../../wizard/portal/server/portal.js';
-import { judge } from '../../support/required-tools.js';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
 import { recordsOf } from './portal.js';
 
 const code = 'ABCD-EFGH';

@@ -1,9 +1,10 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
+import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { eventually, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { writeState } from '../../support/state.js';
+import { eventually } from '../../support/wait.js';
 import { done, isRejected, joined, renews, snapshotOf, statusOf, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 

@@ -3,13 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { portalLockouts } from '../../../wizard/portal/lockouts.js';
+import { rootClient, type TestCluster } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
+import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
-import { freePort } from '../../support/ports.js';
 import { shell } from '../../support/shell.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { eventually, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { writeState } from '../../support/state.js';
+import { eventually } from '../../support/wait.js';
 import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 

@@ -1,8 +1,8 @@
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { runHere } from '../../support/quorate.js';
 import { done, isRejected, renews, writes } from './kits.js';
 import { type Invitation, runningPortal } from './portal.js';
 

@@ -1,6 +1,6 @@
+import { etcdctlAs } from '../../support/filled-clusters.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { etcdctlAs } from '../../support/filled-clusters.js';
 import { portalHere } from './here.js';
 import { done } from './kits.js';
 

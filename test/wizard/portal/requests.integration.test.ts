@@ -5,9 +5,9 @@ import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { browserWindow } from '../../support/chromium.js';
+import { rootClient } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { rootClient } from '../../support/local-cluster.js';
 import { portalHere } from './here.js';
 import {
   done,

@@ -1,9 +1,9 @@
 import { describeLastRequest } from '../../../wizard/portal/request-state.js';
 import { browserWindow } from '../../support/chromium.js';
+import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
-import { runHere } from '../../support/quorate.js';
-import { eventually } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 import { portalHere } from './here.js';
 import { done, fails, joined, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf } from './kits.js';
 import { runningProvider } from './provider.js';

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { runHere } from '../../support/quorate.js';
 import { asRoot } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { runHere } from '../../support/quorate.js';
 import { writes } from './kits.js';
 import { runningPortal } from './portal.js';
 

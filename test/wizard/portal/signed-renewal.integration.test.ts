@@ -10,11 +10,12 @@ import {
   signResponse,
   signText,
 } from '../../../wizard/portal/signed-renewal.js';
+import { rootClient } from '../../support/local-cluster.js';
+import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { eventually, rootClient } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { portalHere } from './here.js';
 import { done, fails, fileOf, isRejected, joined, jsonOf, type Kit, renews, snapshotOf, writes } from './kits.js';

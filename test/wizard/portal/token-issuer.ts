@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { ExecutionContext } from 'ava';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { freePort } from '../../support/ports.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { freePort } from '../../support/ports.js';
 import { localCertificate } from './company-ca.js';
 
 /** Publishes a key as CI platforms do. They have no sign-in, so this is all of their protocol. */

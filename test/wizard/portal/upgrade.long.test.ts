@@ -1,16 +1,15 @@
 // A DIR, portal and store that a release has filled with every kind of user continue with this build.
 
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
+import { etcdctlAs } from '../../support/filled-clusters.js';
+import { execute } from '../../support/programs.js';
+import { main } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { main } from '../../support/quorate.js';
-import { etcdctlAs } from '../../support/filled-clusters.js';
-import { eventually } from '../../support/local-cluster.js';
+import { eventually } from '../../support/wait.js';
 import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
@@ -31,7 +30,7 @@ for (const release of ['0.2.0', '0.3.0'] as const)
         });
         const { cluster, url } = portal;
         const old = async (line: string): Promise<string> =>
-          (await promisify(execFile)(process.execPath, [released, ...line.split(' '), '--dir', cluster.dir])).stdout;
+          (await execute(process.execPath, [released, ...line.split(' '), '--dir', cluster.dir])).stdout;
         const invited = async (line: string): Promise<Kit> => {
           const { name, link, code } = JSON.parse(await old(`invite ${line} --json`));
           return { name, folder: await joinWith(t, portal, link, code) };
@@ -130,7 +129,7 @@ judge('etcdctl', 'curl', 'openssl', 'script').serial(
     const portal = await runningPortal(t, { program: released, prepare: () => ({ requests: { roles: ['root'] } }) });
     const { home, cluster, url } = portal;
     const run = (bin: string, args: readonly string[], CODE = '') =>
-      promisify(execFile)(process.execPath, [bin, ...args], { cwd: home, env: { ...process.env, CODE } });
+      execute(process.execPath, [bin, ...args], { cwd: home, env: { ...process.env, CODE } });
     const kits: Kit[] = [];
     for (const portalBin of [released, main]) {
       await portal.restart(portalBin);

@@ -4,12 +4,13 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { judge } from '../../support/required-tools.js';
+import { plannedCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { startProgram } from '../../support/programs.js';
-import { shell } from '../../support/shell.js';
 import { main, quorate } from '../../support/quorate.js';
-import { eventually, plannedCluster } from '../../support/local-cluster.js';
+import { judge } from '../../support/required-tools.js';
+import { shell } from '../../support/shell.js';
+import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { writes } from './kits.js';
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import test from 'ava';
 import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { runHere } from '../../support/quorate.js';
 
 test('a copy of DIR changes neither the members nor the users of the original', async (t) => {
   const cluster = await appliedCluster(t);

@@ -18,13 +18,13 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { authorityFiles } from '#pki';
 import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/workspace/dir-copy.js';
-import { temporaryFolder } from '../../support/certificates.js';
-import { judge } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { quorate, runHere } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
 
 /** Its members never run, so nothing is reached. */
 async function shared(t: ExecutionContext, key?: string) {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [keyFile, identity] = [join(folder, 'key.txt'), key ?? (await generateIdentity())];
   const plan = `version: 1
 cluster: { name: demo, run: systemd }
@@ -41,7 +41,7 @@ upkeep: { onHosts: true }
 
 test('each change stores a copy, from which another folder continues', async (t) => {
   const { folder, keyFile, run, copy } = await shared(t);
-  const [first, other] = [readFileSync(copy), join(await temporaryFolder(t), 'other')];
+  const [first, other] = [readFileSync(copy), join(temporaryFolder(t), 'other')];
   t.false(first.includes('PRIVATE KEY'));
   await run('apply');
   t.deepEqual(readFileSync(copy), first);
@@ -72,7 +72,7 @@ test('a forged, altered or truncated copy and a wrong key are refused', async (t
   const altered = Buffer.from(genuine);
   altered.writeUInt8(altered.readUInt8(genuine.length - 20) ^ 1, genuine.length - 20);
   const renumbered = Buffer.from(genuine.toString('latin1').replace('"sequence":1', '"sequence":9'), 'latin1');
-  const other = join(await temporaryFolder(t), 'other');
+  const other = join(temporaryFolder(t), 'other');
   for (const [content, expected] of [
     [forged, /no copy at .* has your fingerprint/],
     [altered, /truncated or was altered/],
@@ -110,7 +110,7 @@ test('a secret key in the plan is refused without being shown', async (t) => {
 /** Ann and Bob have the same copy, in which the certificates `one` and `two` are valid. */
 async function twoAdmins(t: ExecutionContext) {
   const { folder: ann, keyFile, run } = await shared(t);
-  const bob = await temporaryFolder(t);
+  const bob = temporaryFolder(t);
   const done = async (line: string, dir: string): Promise<string> => {
     const { code, stderr } = await run(line, dir);
     t.is(code, 0, `${line}: ${stderr}`);
@@ -148,7 +148,7 @@ judge('openssl').test('the copy with more changes continues, with the revocation
   const { ann, bob, done, pull } = await twoAdmins(t);
   await done('cert revoke one --yes', ann);
   for (const name of ['three', 'four']) await done(`cert issue client ${name}`, bob);
-  const [offSite, fresh, damaged] = [await temporaryFolder(t), await temporaryFolder(t), await temporaryFolder(t)];
+  const [offSite, fresh, damaged] = [temporaryFolder(t), temporaryFolder(t), temporaryFolder(t)];
   cpSync(join(ann, 'backups'), join(offSite, 'backups/ann'), { recursive: true });
   cpSync(join(bob, 'backups'), join(offSite, 'backups/bob'), { recursive: true });
   cpSync(ann, damaged, { recursive: true });

@@ -1,9 +1,9 @@
 // The inputs of every decision about access.
 
+import type { Permission } from '../../client/permissions.js';
 import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.js';
 import { type AccessLog, accessLog } from '../history/log.js';
 import type { PortalUser } from '../records/people.js';
-import type { Permission } from '../../client/permissions.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../users-and-roles.js';
 
 /** The last removal of a name. Whatever happened under that name until then concerns a former user. */

@@ -1,7 +1,7 @@
 // The roles that the store should have. Pure.
 
-import { rootUserAndRole } from '../../plan/plan.js';
 import { coversPermissions, type Permission, toEffectivePermissions } from '../../client/permissions.js';
+import { rootUserAndRole } from '../../plan/plan.js';
 import type { AccessFacts } from './facts.js';
 import type { AccessFilter } from './filter.js';
 

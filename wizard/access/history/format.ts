@@ -1,6 +1,6 @@
+import { toEffectivePermissions } from '../../client/permissions.js';
 import { formatEndDate } from '../../plan/until.js';
 import { formatTimestamp } from '../../util/format.js';
-import { toEffectivePermissions } from '../../client/permissions.js';
 import { formatPermissions } from '../format-keys.js';
 import type { AccessEvent, EventKind } from './events.js';
 

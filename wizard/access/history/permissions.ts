@@ -1,8 +1,8 @@
 // What each role allowed when, and so who could access a key. Pure.
 
 import { coversIntervals, type Interval } from '#cluster';
-import { type Access, rootUserAndRole } from '../../plan/plan.js';
 import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../client/permissions.js';
+import { type Access, rootUserAndRole } from '../../plan/plan.js';
 import { type AccessEvent, type AccessHistory, type NewAccessEvent, unknownAuthor } from './events.js';
 import { grantsFromHistory, type RoleGrant } from './grants.js';
 import type { AccessLog } from './log.js';

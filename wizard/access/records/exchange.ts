@@ -4,10 +4,10 @@
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import { request } from 'node:https';
 import * as z from 'zod';
+import { tunnelOption } from '../../client/transport.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { listenAddressOf } from '../../plan/portal-listen.js';
-import { tunnelOption } from '../../client/transport.js';
 import { readAtMost } from '../../util/input.js';
 import { type AccessHistory, eventSchema } from '../history/events.js';
 import { certificateSchema } from './invitations.js';

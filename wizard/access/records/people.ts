@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { deleteOperation, type EtcdClient, keysWithPrefix } from '#cluster';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { SignInSettings } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Claim } from '../history/log.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 

@@ -1,29 +1,31 @@
 import { join } from 'node:path';
-import { haveSameKey, type Ledger, readCertificate, renewRevocationList } from '#pki';
-import { withDirAuthority, withDirLedgers } from '../../workspace/authority.js';
-import { listCaFolders } from '../../workspace/rotation-stage.js';
-import type { ArtifactRunContext } from '../run-context.js';
 import {
   type Authority,
   type ExistingKeyPair,
+  haveSameKey,
   intermediatesOf,
   isSignedBy,
   type KeyType,
+  type Ledger,
   peerNameIn,
   pemOf,
   permitsName,
+  readCertificate,
   readExistingKeyPair,
   readKeyIfPresent,
   readText,
+  renewRevocationList,
   replaceKeyPair,
 } from '#pki';
 import { formatPortalKeyFile, type PortalKeyFile, parsePortalKeyFile } from '../../access/records/key-file.js';
 import { recordKeyOf } from '../../access/records/sealed.js';
 import { rememberRecordKeyMove } from '../../access/records/seals.js';
 import type { PlannedValidity } from '../../plan/validity.js';
-import { outgoingCaFolders } from '../../workspace/rotation-stage.js';
+import { withDirAuthority, withDirLedgers } from '../../workspace/authority.js';
+import { listCaFolders, outgoingCaFolders } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, createChange } from '../artifact.js';
 import { changesKeyType, needsNewKey, openIssuer } from '../issuer.js';
+import type { ArtifactRunContext } from '../run-context.js';
 import { compareValidity, type KeyPairArtifact, keyPairKindBase } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */
@@ -40,7 +42,6 @@ export interface ClientAuthorityArtifact extends PlannedValidity {
 }
 
 type ExistingAuthority = ExistingKeyPair & { readonly hasOutgoingKey: boolean };
-
 
 /**
  * Revokes every certificate for the key of a server certificate, in the lists of all CAs. Safe to repeat.

@@ -1,6 +1,5 @@
 // Certificates on hosts that Quorate did not set up: members that another tool runs, and Kubernetes API servers.
 
-import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { parseCertificate } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
@@ -10,6 +9,7 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
 import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
 import { type InventoryContext, type Observation, parseValidity } from '../due.js';
+import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { fetchServedCertificates } from './served.js';
 import { unobserved } from './unobserved.js';
 

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import type { Certificate, Ledger, LedgerEntry } from '#pki';
 import { dayMs, haveSameKey, isNonRegularFile, readCertificates } from '#pki';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { kitUsersOf } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import { adminFiles } from '../../workspace/admin-files.js';
 import { findExistingCertificates } from '../ca-history.js';
-import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 import type { InventoryContext, InventoryEntry, Observation } from '../due.js';
 import { parseValidity } from '../due.js';
+import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 
 /** Whatever its lifetime, because a person has to replace it. */
 const noticeMs = 30 * dayMs;

@@ -3,9 +3,9 @@
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
+import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from '../due.js';
 import type { ManagedCertificate } from '../managed.js';
 import { observeDevices } from './devices.js';
-import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from '../due.js';
 import { observeAdoptedClient, observeCas, observePortalFiles, readFileEntries } from './files.js';
 import { observeControlPlane, observeForeignMember } from './foreign.js';
 import { observeUnrecorded } from './found.js';

@@ -9,8 +9,8 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { controlPlaneCopiesInUse } from '../../workspace/control-plane.js';
 import { issuedFolder, kitsFolder, pkiFolder } from '../../workspace/layout.js';
-import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 import { dueTime, type InventoryContext, type InventoryEntry, type Observation, parseValidity } from '../due.js';
+import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 import { observeFound } from './found.js';
 import { unobserved } from './unobserved.js';
 

@@ -4,14 +4,14 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseServedChain } from '#pki';
+import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../client/handshake.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../client/handshake.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { portalFiles, portalFolder } from '../../workspace/layout.js';
-import { endpointText } from '../verify/live.js';
 import { dueTime, type InventoryContext, type InventoryEntry, type Observation } from '../due.js';
+import { endpointText } from '../verify/live.js';
 import { unobserved } from './unobserved.js';
 
 type Served = Pick<Observation, 'where' | 'certificate' | 'reason'>;

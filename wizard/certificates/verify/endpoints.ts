@@ -1,10 +1,10 @@
 import { type LedgerLookup, readCertificates, readTextIfPresent } from '#pki';
+import type { Credentials, Endpoint } from '../../client/handshake.js';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { isLoopback } from '../../plan/address.js';
 import { type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import type { Credentials, Endpoint } from '../../client/handshake.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import type { Session } from '../../workspace/session.js';
 import { endpointText, inspectEndpoint, type TlsProbeTarget } from './live.js';

@@ -10,9 +10,6 @@ import {
   parseServedChain,
   servedChainFindings,
 } from '#pki';
-import { command } from '../../errors/hints.js';
-import type { SkippedCheck } from '../../errors/skipped.js';
-import { urlHost } from '../../plan/address.js';
 import {
   type Credentials,
   type Endpoint,
@@ -21,6 +18,9 @@ import {
   requestHealth,
   tlsHandshake,
 } from '../../client/handshake.js';
+import { command } from '../../errors/hints.js';
+import type { SkippedCheck } from '../../errors/skipped.js';
+import { urlHost } from '../../plan/address.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 

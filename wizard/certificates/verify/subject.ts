@@ -12,8 +12,8 @@ import {
 } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import { findIssuedCertificatePath, type KeyAndCaPaths, looksLikePath, sourceWithKeyAndCa } from '../export/source.js';

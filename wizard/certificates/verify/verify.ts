@@ -12,8 +12,8 @@ import {
   readCertificates,
 } from '#pki';
 import type { SkippedCheck } from '../../errors/skipped.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { inspectCrlCopies } from '../revoking.js';
 import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.js';

@@ -1,11 +1,11 @@
+import { type CliCommand, connectionOptions, defineCommand, jsonOption, releaseOptions } from '../command.js';
 import { accessCommands } from './access.js';
 import { certCommands } from './cert.js';
-import { type CliCommand, connectionOptions, defineCommand, jsonOption, releaseOptions } from '../command.js';
+import { setupCommands } from './init.js';
 import { kvCommands } from './kv.js';
 import { memberCommands } from './member.js';
 import { portalCommands } from './portal.js';
 import { roleCommands } from './role.js';
-import { setupCommands } from './init.js';
 import { snapshotCommands } from './snapshot.js';
 import { userCommands } from './user.js';
 

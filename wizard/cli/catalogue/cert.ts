@@ -1,5 +1,5 @@
-import { newPassphraseVariable } from '../given-secrets.js';
 import { defineCommand, jsonOption } from '../command.js';
+import { newPassphraseVariable } from '../given-secrets.js';
 
 // The commands of the group `cert`, in the order of its --help.
 

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import type { ReleaseOptions } from '../../packaging/release.js';
-import type { Catalogue } from './catalogue.js';
 import type { CommandEntry, GlobalOptions, releaseOptions } from '../command.js';
 import type { ArgumentValues, OptionValues } from '../option-types.js';
+import type { Catalogue } from './catalogue.js';
 
 /** The commands that commander parses. */
 export type CommandName = Exclude<keyof Catalogue, 'serve'>;

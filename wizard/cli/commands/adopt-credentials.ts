@@ -16,21 +16,21 @@ import {
   validateAuthorityChain,
   writeNewFile,
 } from '#pki';
+import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { type CertificateLogin, tryCertificateLogin } from '../../operations/adopt/behaviour.js';
 import { issueTemporaryClient } from '../../operations/adopt/temporary-client.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { tryRead } from '../../probes/members.js';
-import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { quoteValue } from '../../util/format.js';
 import { adoptedFiles } from '../../workspace/admin-files.js';
 import { adoptedLogin } from '../../workspace/admin-login.js';
 import { kitFiles, stateFile } from '../../workspace/layout.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
 import { type OpenedCa, readSuppliedCa } from './cert/supplied-ca.js';
-import type { Context } from '../command.js';
-import type { Options } from '../catalogue/options.js';
 import { type StoreHandle, signIn } from './store-connection.js';
 
 /** Checks the CA, and asks for its passphrase, before anything is written. */

@@ -4,15 +4,15 @@ import type { ClusterError } from '#cluster';
 import { isSignedBy, issuersOf, parseCertificate, parseCertificates } from '#pki';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { serverCertificateRepairSteps } from '../../certificates/verify/repair.js';
+import { tlsHandshake } from '../../client/handshake.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { clientCaHint } from '../../operations/adopt/client-ca.js';
 import { expiredCertificatesHint } from '../../operations/adopt/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import { tlsHandshake } from '../../client/handshake.js';
 import { pluralize, quoteValue } from '../../util/format.js';
-import { passwordVariable } from '../given-secrets.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { passwordVariable } from '../given-secrets.js';
 import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
 
 /** Tutorials often give the server a certificate without names, which no address can match. */

@@ -32,6 +32,8 @@ import { protectFromGit } from '../../workspace/gitignore.js';
 import { planFile, runFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { reopenWorkspace } from '../../workspace.js';
+import { type Options, resolveOptionalPath } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { printPlanFinding } from '../report.js';
 import {
   keepCredentials,
@@ -43,9 +45,7 @@ import {
 } from './adopt-credentials.js';
 import { connectionHint, sayNext, sayWritten } from './adopt-messages.js';
 import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.js';
-import type { Context } from '../command.js';
 import { printDoctorFindings, withAllEndpoints } from './doctor.js';
-import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import { findPlan } from './plan-file.js';
 import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
 

@@ -1,32 +1,32 @@
 import { join } from 'node:path';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
+import { alarmKinds } from '../../client/maintenance.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { applyChanges, planApply } from '../../operations/apply/apply.js';
-import { isAutomatic } from '../../operations/edits/change.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
 import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
+import { formatNames } from '../../operations/credentials/reconcile-report.js';
 import { verifyAllRevocations } from '../../operations/credentials/verify.js';
 import { uploadCertificates } from '../../operations/deliver-certificates.js';
+import { isAutomatic } from '../../operations/edits/change.js';
 import { warnOfAlarms } from '../../operations/start/alarms.js';
-import { formatNames } from '../../operations/credentials/reconcile-report.js';
 import type { Plan } from '../../plan/plan.js';
 import { reportVerifications, verificationsJson } from '../../probes/verification.js';
-import { alarmKinds } from '../../client/maintenance.js';
 import { kitFiles, kitsFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
+import type { Options } from '../catalogue/options.js';
+import { parseReleaseOptions, releaseWords } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { chooseOne, confirmChange } from '../prompts/ask.js';
 import { reportError } from '../report.js';
 import { printChanges, printChangeWarnings, reportMatch } from './changes.js';
-import type { Context } from '../command.js';
 import { revocationPrompt } from './confirm.js';
 import { offerToCloseConnections } from './open-connections.js';
-import type { Options } from '../catalogue/options.js';
-import { parseReleaseOptions, releaseWords } from '../catalogue/options.js';
 import { readPlan } from './plan-file.js';
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {

@@ -4,9 +4,9 @@ import { bootstrapAuth } from '../../operations/apply/scoped/bootstrap.js';
 import type { Plan } from '../../plan/plan.js';
 import { reportVerifications, verificationsJson } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
-import { reviewLockout } from './access/lockout.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { reviewLockout } from './access/lockout.js';
 import { readPlan } from './plan-file.js';
 
 export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({

@@ -1,8 +1,8 @@
 // Prints the differences between the plan and the running cluster.
 
+import type { PlannedApply } from '../../operations/apply/changes.js';
 import type { Change } from '../../operations/edits/change.js';
 import { isAutomatic } from '../../operations/edits/change.js';
-import type { PlannedApply } from '../../operations/apply/changes.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
 import { pluralize } from '../../util/format.js';

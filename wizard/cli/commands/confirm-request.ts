@@ -1,9 +1,9 @@
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { checkFingerprint } from '../../operations/users/approve.js';
-import { confirm } from '../prompts/ask.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { confirm } from '../prompts/ask.js';
 
 /** Compares the key with `--fingerprint`, or asks. @throws WizardError `answer-refused`, `cancelled` */
 export async function confirmKeyFingerprint(

@@ -1,8 +1,8 @@
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { formatNames } from '../../operations/credentials/reconcile-report.js';
-import { confirmChange } from '../prompts/ask.js';
 import type { Context, GlobalOptions } from '../command.js';
+import { confirmChange } from '../prompts/ask.js';
 
 /**
  * Asks for confirmation of an irreversible action, unless `--yes` was given.

@@ -1,18 +1,7 @@
-import { command } from '../../errors/hints.js';
-import {
-  findRevokedUsersAndMembers,
-  recoverRevocationsFromCrl,
-  recoverRevocationsFromHosts,
-} from '../../operations/deploy/recover.js';
-import { type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { pluralize } from '../../util/format.js';
-import { openWorkspace } from '../../workspace.js';
-import type { Context } from '../command.js';
-import { requireConfirmation } from './confirm.js';
-import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import { resolve } from 'node:path';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
@@ -22,21 +11,27 @@ import {
   selectMembersByName,
   writeInstallers,
 } from '../../operations/deploy/deploy.js';
+import {
+  findRevokedUsersAndMembers,
+  recoverRevocationsFromCrl,
+  recoverRevocationsFromHosts,
+} from '../../operations/deploy/recover.js';
 import type { Member } from '../../plan/plan.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
+import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
-import { type Workspace } from '../../workspace.js';
-import { adviseInstead } from '../suggestions/explain.js';
+import { pluralize } from '../../util/format.js';
+import { openWorkspace, type Workspace } from '../../workspace.js';
+import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { confirmChange } from '../prompts/ask.js';
+import { adviseInstead } from '../suggestions/explain.js';
 import { authOptions } from './bootstrap.js';
-import { revocationPrompt } from './confirm.js';
-import { parseReleaseOptions } from '../catalogue/options.js';
+import { requireConfirmation, revocationPrompt } from './confirm.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
-
 
 /** `quorate deploy --recover`. It deploys nothing: the plan may have users and members that the lost copy had removed. */
 async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<void> {

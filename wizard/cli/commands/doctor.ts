@@ -16,17 +16,17 @@ import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { applyPlanFiles } from '../../operations/plan-files.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { findProblems } from '../../operations/health/problems.js';
+import { applyPlanFiles } from '../../operations/plan-files.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
 import { openWorkspace } from '../../workspace.js';
+import type { Options } from '../catalogue/options.js';
+import type { ConnectionOptions, Context } from '../command.js';
 import { printSkippedChecks, skippedSuffix } from '../skipped.js';
 import type { Terminal } from '../terminal.js';
-import type { ConnectionOptions, Context } from '../command.js';
-import type { Options } from '../catalogue/options.js';
 import { readPlan } from './plan-file.js';
 import {
   discoverOtherEndpoints,

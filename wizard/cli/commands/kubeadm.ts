@@ -1,14 +1,14 @@
 import { kubeadmVersions } from '#templates';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { addControlPlane } from '../../operations/kubernetes/control-plane.js';
 import { copyToControlPlaneHint, uploadToControlPlane } from '../../operations/kubernetes/bundles.js';
+import { addControlPlane } from '../../operations/kubernetes/control-plane.js';
 import { createPlanEditOptions } from '../../operations/users/add.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../workspace/control-plane.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { readPlan } from './plan-file.js';
 
 export async function kubeadmCommand(

@@ -1,9 +1,3 @@
-import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { usageError } from '../../errors/usage.js';
-import { selectMembersByName } from '../../operations/deploy/deploy.js';
-import { warnOfAlarms } from '../../operations/start/alarms.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import {
   alarmKinds,
   compactTo,
@@ -11,12 +5,18 @@ import {
   defragmentSequentially,
   respondingMembers,
 } from '../../client/maintenance.js';
+import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { usageError } from '../../errors/usage.js';
+import { selectMembersByName } from '../../operations/deploy/deploy.js';
+import { warnOfAlarms } from '../../operations/start/alarms.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { escapeInvisible, formatMegabytes } from '../../util/format.js';
-import { reportError } from '../report.js';
+import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import { reportError } from '../report.js';
 import { requireConfirmation } from './confirm.js';
 import { refuseOnHost } from './on-host.js';
-import type { Options } from '../catalogue/options.js';
 import { readPlan } from './plan-file.js';
 import { withClient } from './store-connection.js';
 

@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import { monitoringFiles, quoteShellIfNeeded } from '#templates';
 import { writeMonitoringFiles } from '../../operations/health/monitoring.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { readPlan } from './plan-file.js';
 
 export async function monitoringCommand(context: Context, given: Options<'monitoring'>): Promise<void> {

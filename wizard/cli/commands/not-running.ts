@@ -1,8 +1,8 @@
 import { WizardError } from '../../errors/errors.js';
 import { upCommandLine } from '../../runtime/hints.js';
 import { isStopped } from '../../runtime/runtimes.js';
-import type { ConnectionOptions, Context, GlobalOptions } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { ConnectionOptions, Context, GlobalOptions } from '../command.js';
 import { findPlan } from './plan-file.js';
 
 /** Adds a hint to a connection error: the start command, if the members are local and none is running. */

@@ -3,7 +3,11 @@
 import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { WizardError } from '../../errors/errors.js';
-import { defaultHostFolder, type HostInstallation, readInstallation } from '../../operations/upkeep/on-host/installation.js';
+import {
+  defaultHostFolder,
+  type HostInstallation,
+  readInstallation,
+} from '../../operations/upkeep/on-host/installation.js';
 import { planFile } from '../../workspace/layout.js';
 import type { ConnectionOptions, Context } from '../command.js';
 

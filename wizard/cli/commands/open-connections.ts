@@ -13,8 +13,8 @@ import { deliverRevocations, uploadCertificates } from '../../operations/deliver
 import type { Plan } from '../../plan/plan.js';
 import { reportVerifications, type Verification } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
-import { confirm } from '../prompts/ask.js';
 import type { Context, GlobalOptions } from '../command.js';
+import { confirm } from '../prompts/ask.js';
 
 export const unobservedConnectionsWarning =
   'etcd keeps serving connections that are already open; to close them, restart any running members one at a time';

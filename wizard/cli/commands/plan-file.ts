@@ -1,4 +1,3 @@
-import { allowTunnels } from '../../runtime/runtimes.js';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { modeOf, pathExists, readTextIfPresent } from '#pki';
@@ -7,10 +6,11 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, standalonePlan } from '../../plan/plan.js';
+import { allowTunnels } from '../../runtime/runtimes.js';
 import { readDirKeyType } from '../../workspace/key-type.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
-import { printPlanFinding } from '../report.js';
 import { type Context, defaultDir } from '../command.js';
+import { printPlanFinding } from '../report.js';
 import { noteOtherKit } from './other-kit.js';
 
 interface ReadOptions {

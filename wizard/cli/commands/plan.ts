@@ -4,21 +4,21 @@ import { type ApplyStep, computePendingChanges } from '../../artifacts/apply.js'
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { describeNotInEffect, listChanges, reportManualSteps } from '../../operations/apply/changes.js';
 import type { Change } from '../../operations/edits/change.js';
 import { isAutomatic } from '../../operations/edits/change.js';
-import { describeNotInEffect, listChanges, reportManualSteps } from '../../operations/apply/changes.js';
 import { reportVerifications, verificationsJson } from '../../probes/verification.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
+import type { Options } from '../catalogue/options.js';
+import { parseReleaseOptions } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import type { Style } from '../layout.js';
 import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
 import { printChangeHints, printChanges, printChangeWarnings, reportMatch } from './changes.js';
-import type { Context } from '../command.js';
-import type { Options } from '../catalogue/options.js';
-import { parseReleaseOptions } from '../catalogue/options.js';
 import { readPlan } from './plan-file.js';
 
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };

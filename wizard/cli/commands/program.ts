@@ -7,8 +7,8 @@ import { buildDebianPackage } from '../../packaging/debian.js';
 import { buildContainerImage, chooseImagePlatform } from '../../packaging/image.js';
 import { choosePlatform, cpuNames } from '../../packaging/platform.js';
 import { formatMegabytes } from '../../util/format.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 
 /** An output format, identified by the file name extension. */
 interface Form {

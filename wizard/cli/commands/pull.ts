@@ -14,8 +14,8 @@ import { escapeInvisible, pluralize } from '../../util/format.js';
 import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../workspace/dir-copy.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { findPlan, readPlan } from './plan-file.js';
 
 /** The fingerprint from the command line, else those in the key file, else DIR's own. @throws WizardError `usage` */

@@ -5,8 +5,8 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { formatEndDate } from '../../plan/until.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { confirm, confirmChange } from '../prompts/ask.js';
 import type { Context } from '../command.js';
+import { confirm, confirmChange } from '../prompts/ask.js';
 import { noEndDate, parseUntilOption } from './until.js';
 
 interface EndDateOptions {

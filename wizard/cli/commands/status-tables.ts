@@ -13,11 +13,11 @@ import {
   type StatusReport,
 } from '../../operations/health/report.js';
 import type { EngineName } from '../../plan/plan.js';
-import { stableNodePath } from '../../util/macos.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../util/format.js';
+import { stableNodePath } from '../../util/macos.js';
 import { mainScriptPath } from '../../version.js';
-import type { Terminal } from '../terminal.js';
 import type { Context } from '../command.js';
+import type { Terminal } from '../terminal.js';
 
 const shown = (value: number | string | undefined): string => (value === undefined ? '-' : String(value));
 

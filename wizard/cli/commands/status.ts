@@ -14,10 +14,10 @@ import type { HostInstallation } from '../../operations/upkeep/on-host/installat
 import { type Plan, portalUrl } from '../../plan/plan.js';
 import { readRestoreHistory } from '../../workspace/restore-history.js';
 import { openWorkspace } from '../../workspace.js';
-import { writeOutput } from '../output.js';
-import type { Context } from '../command.js';
-import { findHostInstallation } from './on-host.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { writeOutput } from '../output.js';
+import { findHostInstallation } from './on-host.js';
 import { readPlan } from './plan-file.js';
 import {
   healthOf,

@@ -1,14 +1,14 @@
 import { EtcdClient } from '#cluster';
 import { type ClientFilePaths, type ClientFiles, parseCertificate, readClientFiles } from '#pki';
+import { connectAsRoot } from '../../client/client.js';
 import { otherEndpoints } from '../../doctor/members.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { rootUserAndRole } from '../../plan/plan.js';
-import { connectAsRoot } from '../../client/client.js';
-import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
-import type { ConnectionOptions, Context } from '../command.js';
-import { findHostInstallation, hostConnectionOptions } from './on-host.js';
 import { resolveOptionalPath } from '../catalogue/options.js';
+import type { ConnectionOptions, Context } from '../command.js';
+import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
+import { findHostInstallation, hostConnectionOptions } from './on-host.js';
 import { findPlan, nearbyPlanHint, requirePlanFile } from './plan-file.js';
 
 // Connections to any etcd v3 endpoint, with or without a plan.

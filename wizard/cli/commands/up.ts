@@ -4,13 +4,13 @@ import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { membersWithPidFiles } from '../../workspace/pid-files.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { reportError } from '../report.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { readCluster } from '../suggestions/situation.js';
-import { reportError } from '../report.js';
-import type { Context } from '../command.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
 import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
-import type { Options } from '../catalogue/options.js';
 import { readPlan, requirePlanFile } from './plan-file.js';
 
 /** Waits for Ctrl-C or a signal and then stops the members. Also returns once all members have exited. */

@@ -3,9 +3,9 @@
 import { type ExitCode, WizardError } from '../../errors/errors.js';
 import { recordRefusedUpkeep } from '../../operations/upkeep/upkeep.js';
 import { takeLock } from '../../workspace/lock.js';
-import { runGuarded } from '../guard.js';
-import type { Context } from '../command.js';
 import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { runGuarded } from '../guard.js';
 
 const lockTimeoutMs = 15 * 60_000;
 /** Each attempt waits up to 90 s for the lease on the hosts. */

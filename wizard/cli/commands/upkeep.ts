@@ -8,7 +8,8 @@ import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command, withoutCaller } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
 import { usageError } from '../../errors/usage.js';
-import type { HostInstallation } from '../../operations/upkeep/on-host/installation.js';
+import { notRunFinding, runTimerNow } from '../../operations/timer/last-run.js';
+import { checkUnattendedLogin } from '../../operations/timer/login.js';
 import { findTimerProblem } from '../../operations/timer/renewal.js';
 import {
   checkRootJobDir,
@@ -26,8 +27,7 @@ import {
   removeTimer,
   timerUnitName,
 } from '../../operations/timer/timer.js';
-import { checkUnattendedLogin } from '../../operations/timer/login.js';
-import { notRunFinding, runTimerNow } from '../../operations/timer/last-run.js';
+import type { HostInstallation } from '../../operations/upkeep/on-host/installation.js';
 import { formatIsoSeconds, runUpkeep, type UpkeepListener } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -41,11 +41,11 @@ import {
   type UpkeepResult,
   type UpkeepResults,
 } from '../../workspace/upkeep-record.js';
+import { type Options, resolveOptionalPath } from '../catalogue/options.js';
+import type { Context } from '../command.js';
 import { readSecretFromFd } from '../given-secrets.js';
 import { reportError } from '../report.js';
-import type { Context } from '../command.js';
 import { findHostInstallation } from './on-host.js';
-import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import { readPlanOrStandalone } from './plan-file.js';
 import { runUpkeepGuarded } from './upkeep-guard.js';
 

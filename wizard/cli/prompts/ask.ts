@@ -4,7 +4,6 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { whilePrompting } from '../prompting.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
-import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.js';
 import {
   type Answer,
   backAnswer,
@@ -13,6 +12,7 @@ import {
   type Prompter,
   type Question,
 } from './question.js';
+import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.js';
 
 // The only file that uses inquirer, which is loaded at the first prompt. Prompts go to stderr: stdout is for results.
 

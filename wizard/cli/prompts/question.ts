@@ -1,6 +1,6 @@
+import type { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { escapeInvisible, quoteValue } from '../../util/format.js';
-import type { WizardError } from '../../errors/errors.js';
 
 // Questions are plain data that ask.ts displays, so tests and answers files need no terminal.
 

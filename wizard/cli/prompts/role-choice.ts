@@ -1,7 +1,7 @@
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { prefixQuestion, roleQuestion } from './role-questions.js';
 import { chooseOne, prompter } from './ask.js';
+import { prefixQuestion, roleQuestion } from './role-questions.js';
 
 export interface NewRoleChoice {
   readonly access: 'read' | 'readwrite';

@@ -1,9 +1,7 @@
-import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import { formatPermissions } from '../../access/format-keys.js';
+import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
-import { type ChoiceQuestion } from './question.js';
-import { createChoiceQuestion, createTextQuestion } from './question.js';
-
+import { type ChoiceQuestion, createChoiceQuestion, createTextQuestion } from './question.js';
 
 export const grantsOf = ({ permissions }: Role): string =>
   formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions yet';

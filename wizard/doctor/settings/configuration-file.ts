@@ -3,9 +3,9 @@
 import { describeSetting } from '#cluster/settings';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { etcdFlags, type FlagType, isConfigFileKey, isFlagInRelease, tlsSections } from '../../engine/etcd-flags.js';
+import { quoteValue } from '../../util/format.js';
 import { asRecord } from '../../util/input.js';
 import { didYouMean } from '../../util/nearest.js';
-import { quoteValue } from '../../util/format.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { parseFlagValue } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';

@@ -3,8 +3,8 @@
 import { describeSetting, flagToEnvName } from '#cluster/settings';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../engine/etcd-flags.js';
-import { didYouMean } from '../../util/nearest.js';
 import { quoteValue } from '../../util/format.js';
+import { didYouMean } from '../../util/nearest.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { readConfiguration } from './configuration-file.js';
 import { parseFlagValue, unsupportedFlagFinding } from './flag-values.js';

@@ -1,13 +1,18 @@
-import { grantsOf, roleQuestion, prefixQuestion } from '../../cli/prompts/role-questions.js';
+import {
+  type Answers,
+  createChoiceQuestion,
+  createTextQuestion,
+  type Question,
+  textAnswer,
+} from '../../cli/prompts/question.js';
+import { grantsOf, prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
 import type { Finding } from '../../errors/finding.js';
 import { withRole, withUser } from '../../plan/edit-text.js';
-import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { expiryRule, parseDuration } from '../../plan/until.js';
 import { rootExistsFinding } from './answers.js';
-import { type Answers, type Question, textAnswer } from '../../cli/prompts/question.js';
 import { checkPathExists, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
-import { createChoiceQuestion, createTextQuestion } from '../../cli/prompts/question.js';
 
 // The wizard's tasks for users and roles.
 

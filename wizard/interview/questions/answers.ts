@@ -1,4 +1,6 @@
 import { homedir } from 'node:os';
+import { parseMemberLine } from '../../cli/prompts/member-line.js';
+import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import { newEtcdImage } from '../../engine/etcd-versions.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
@@ -11,8 +13,6 @@ import { addressFields } from '../../plan/server-addresses.js';
 import { parseServerList, type ServerList } from '../../plan/server-list.js';
 import { accessTypes, defaultPki, planVersion } from '../../plan/values.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
-import { parseMemberLine } from '../../cli/prompts/member-line.js';
-import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
 
 // Converts answers to a plan, using the plan's own parser.
 

@@ -1,14 +1,20 @@
 // The questions about the CA. None is asked unless the user chooses to change it.
 
+import type { CheckedCa, SetupChecks } from '../../cli/prompts/machine-facts.js';
+import {
+  type Answers,
+  assumed,
+  createChoiceQuestion,
+  createTextQuestion,
+  type Question,
+  textAnswer,
+} from '../../cli/prompts/question.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import { expandHome, planFromAnswers } from './answers.js';
-import type { CheckedCa, SetupChecks } from '../../cli/prompts/machine-facts.js';
-import { type Answers, assumed, type Question, textAnswer } from '../../cli/prompts/question.js';
 import { serverFacts } from './server-questions.js';
 import { checkPathExists } from './task.js';
-import { createChoiceQuestion, createTextQuestion } from '../../cli/prompts/question.js';
 
 const caQuestion = (): Question =>
   createChoiceQuestion('ca', 'Certificate authority (CA)', [

@@ -1,3 +1,13 @@
+import type { InterviewEnvironment, MachineFacts } from '../../cli/prompts/machine-facts.js';
+import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.js';
+import {
+  type Answers,
+  assumed,
+  createChoiceQuestion,
+  type Question,
+  type TextQuestion,
+  textAnswer,
+} from '../../cli/prompts/question.js';
 import type { Finding } from '../../errors/finding.js';
 import { applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
@@ -8,13 +18,9 @@ import { imageName, version } from '../../version.js';
 import { memberIds, planQuestion } from './answers.js';
 import { caQuestions } from './ca-questions.js';
 import { imageObstacle, preflightQuestions } from './check-questions.js';
-import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.js';
-import type { InterviewEnvironment, MachineFacts } from '../../cli/prompts/machine-facts.js';
 import { otherSetups } from './other-setups.js';
-import { type Answers, assumed, type Question, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import { serverQuestions, validityQuestion } from './server-questions.js';
 import { engineLabels } from './summary.js';
-import { createChoiceQuestion } from '../../cli/prompts/question.js';
 import { accessQuestions } from './user-questions.js';
 
 // What the wizard asks, in order. A generator continues only past questions that have an answer, so it can use that answer.

@@ -1,5 +1,7 @@
 // Checks the answers so far, and asks how to go on after a failure.
 
+import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
+import { type Answers, assumed, type Choice, createTextQuestion, type Question } from '../../cli/prompts/question.js';
 import { defaultEtcdVersion } from '../../engine/etcd-versions.js';
 import type { WizardError } from '../../errors/errors.js';
 import { isVersion } from '../../packaging/downloads.js';
@@ -14,10 +16,7 @@ import {
   serversText,
   uncheckedId,
 } from './answers.js';
-import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
-import { type Answers, assumed, type Choice, type Question } from '../../cli/prompts/question.js';
 import { checkPathExists } from './task.js';
-import { createTextQuestion } from '../../cli/prompts/question.js';
 
 const reopening = (id: string, label: string): Choice => ({
   value: id,

@@ -1,6 +1,13 @@
-import { nextQuestion } from './catalogue.js';
 import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.js';
-import { type Answer, type Answers, backAnswer, type Prompter, type Question, withDefaultAnswer } from '../../cli/prompts/question.js';
+import {
+  type Answer,
+  type Answers,
+  backAnswer,
+  type Prompter,
+  type Question,
+  withDefaultAnswer,
+} from '../../cli/prompts/question.js';
+import { nextQuestion } from './catalogue.js';
 
 /** The progress of the interview. */
 export interface InterviewState {

@@ -1,12 +1,11 @@
 // What the wizard offers besides a new cluster.
 
+import { type Answers, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
+import { prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Plan } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
-import { prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
-import { type Answers, textAnswer } from '../../cli/prompts/question.js';
 import { checkPathExists, type MenuTask, pathAnswer } from './task.js';
-import { createChoiceQuestion, createTextQuestion } from '../../cli/prompts/question.js';
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 

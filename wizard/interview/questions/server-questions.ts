@@ -1,5 +1,8 @@
 // The questions for members on servers, one of which may be this machine.
 
+import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
+import { printMemberLine } from '../../cli/prompts/member-line.js';
+import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { publicAddress } from '../../plan/server-addresses.js';
@@ -7,10 +10,6 @@ import { parseServerList } from '../../plan/server-list.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
-import { printMemberLine } from '../../cli/prompts/member-line.js';
-import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
-import { type Answers, assumed, type Question } from '../../cli/prompts/question.js';
-import { createChoiceQuestion } from '../../cli/prompts/question.js';
 
 /** None if the members have no servers, or those could not be reached. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {

@@ -1,5 +1,7 @@
-import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import { formatPermissions } from '../../access/format-keys.js';
+import type { Fact } from '../../cli/layout.js';
+import { printMemberLine } from '../../cli/prompts/member-line.js';
+import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import {
   backupSettings,
   type EngineName,
@@ -14,8 +16,6 @@ import {
 } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../util/format.js';
-import type { Fact } from '../../cli/layout.js';
-import { printMemberLine } from '../../cli/prompts/member-line.js';
 
 export const engineLabels: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
 

@@ -1,12 +1,11 @@
-import { invisibleFinding } from '../../cli/prompts/question.js';
 import { existsSync } from 'node:fs';
+import { type Answers, invisibleFinding, type Question, textAnswer } from '../../cli/prompts/question.js';
 import type { Finding } from '../../errors/finding.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { quoteValue } from '../../util/format.js';
 import { catchAsFinding, expandHome } from './answers.js';
-import { type Answers, type Question, textAnswer } from '../../cli/prompts/question.js';
 
 // Building blocks for the wizard's menu tasks.
 

@@ -1,5 +1,6 @@
 // The questions about a new cluster's application, users and roles.
 
+import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
 import { applicationNames, applications } from '../../plan/applications.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
@@ -12,8 +13,6 @@ import {
   planQuestion,
   rootExistsFinding,
 } from './answers.js';
-import { type Answers, assumed, type Question } from '../../cli/prompts/question.js';
-import { createChoiceQuestion } from '../../cli/prompts/question.js';
 
 const ownApplications = 'app';
 

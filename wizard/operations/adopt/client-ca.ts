@@ -4,6 +4,7 @@
 import { KeyObject } from 'node:crypto';
 import { type Certificate, isSignedBy, parseCertificates } from '#pki';
 import type { SuppliedCa } from '../../certificates/ca.js';
+import { readAdminTls } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
@@ -17,7 +18,6 @@ import {
 } from '../../probes/members.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
-import { readAdminTls } from '../../client/client.js';
 import { quoteValue } from '../../util/format.js';
 import { requireAdoptedCa } from '../../workspace/adopted-ca.js';
 import { withDirLedger } from '../../workspace/authority.js';

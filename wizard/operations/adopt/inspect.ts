@@ -3,13 +3,13 @@ import { parseServedChain } from '#pki';
 import { readAccess } from '../../access/live.js';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { endpointText } from '../../certificates/verify/live.js';
-import { type DoctorFinding, doctorErrorFinding } from '../../doctor/finding.js';
-import { scrapeMetrics } from '../../doctor/metrics.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { hostOfUrl, httpsPortOf, httpsUrl, isLoopback, isUnspecified } from '../../plan/address.js';
-import type { EngineName } from '../../plan/plan.js';
 import { type Endpoint, type HealthResponse, requestHealth, tlsHandshake } from '../../client/handshake.js';
 import type { TlsCredentials } from '../../client/pages.js';
+import { type DoctorFinding, doctorErrorFinding } from '../../doctor/finding.js';
+import { scrapeMetrics } from '../../doctor/metrics.js';
+import { hostOfUrl, httpsPortOf, httpsUrl, isLoopback, isUnspecified } from '../../plan/address.js';
+import type { EngineName } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { RunningCluster, RunningMember } from './adopted-plan.js';
 
 // Inspects an existing cluster without changing it.

@@ -1,8 +1,8 @@
 import { type EtcdClient, formatHexId } from '#cluster';
+import { respondingMembers } from '../../client/maintenance.js';
 import { WizardError } from '../../errors/errors.js';
 import { withMember, withoutMember } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
-import { respondingMembers } from '../../client/maintenance.js';
 import { requireSameCa } from '../../workspace/adopted-ca.js';
 import { recordAdoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';

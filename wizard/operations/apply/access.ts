@@ -10,6 +10,7 @@ import { abandonedRoles } from '../../access/desired/roles.js';
 import { openDirSite } from '../../access/dir-site.js';
 import { readLiveAccess } from '../../access/drift.js';
 import { readDeclaredAccess } from '../../access/ever-declared.js';
+import { formatPermissions } from '../../access/format-keys.js';
 import { addPasswordChanges } from '../../access/passwords.js';
 import type { AccessChange } from '../../access/plan-access.js';
 import { planAccess } from '../../access/plan-access.js';
@@ -19,21 +20,20 @@ import { applyAccessChange, planAccessChange, planRoleChange } from '../../acces
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { effectiveRolePermissions } from '../../access/users-and-roles.js';
 import { verifyAccess } from '../../access/verify.js';
-import { formatPermissions } from '../../access/format-keys.js';
+import { withRootClient } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
-import { withRootClient } from '../../client/client.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import type { Workspace } from '../../workspace.js';
-import { endCredentials } from '../credentials/end.js';
-import type { LiveMembers } from '../member-state/live.js';
-import { observeLiveMembers, reachablePlan } from '../member-state/live.js';
 import { validUserCertificates } from '../credentials/certificates.js';
+import { endCredentials } from '../credentials/end.js';
 import type { Change } from '../edits/change.js';
 import { automaticChange, manualChange } from '../edits/change.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { observeLiveMembers, reachablePlan } from '../member-state/live.js';
 import type { ChangeList, ListOptions } from './member-phase/phase.js';
 
 interface Deleted {

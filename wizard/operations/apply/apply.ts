@@ -7,20 +7,20 @@ import { WizardError } from '../../errors/errors.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Workspace } from '../../workspace.js';
 import { reopenWorkspace } from '../../workspace.js';
-import { prepareAddedMembers } from '../start/join.js';
-import { rejectSplitCluster } from '../member-state/live.js';
 import { printPendingAccess } from '../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
-import { applyAccessPhase } from './access.js';
 import type { Change } from '../edits/change.js';
 import { isAutomatic, summarizeChanges } from '../edits/change.js';
+import { throwRefusals } from '../edits/refusals.js';
+import { rejectSplitCluster } from '../member-state/live.js';
+import { applyPlanFiles } from '../plan-files.js';
+import { prepareAddedMembers } from '../start/join.js';
+import { applyAccessPhase } from './access.js';
 import type { PlannedApply } from './changes.js';
 import { listChanges } from './changes.js';
-import { applyPlanFiles } from '../plan-files.js';
+import { applySurroundingsPhase } from './integrations.js';
 import { memberPhaseOf } from './member-phase/phases.js';
 import { applyPortalPhase } from './portal.js';
-import { throwRefusals } from '../edits/refusals.js';
-import { applySurroundingsPhase } from './integrations.js';
 
 /** An election after the last restart may still be going on. */
 const settleTimeoutMs = 15_000;

@@ -11,22 +11,22 @@ import { kitsFolder, memberFiles } from '../../workspace/layout.js';
 import type { Reporter } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
 import type { Workspace } from '../../workspace.js';
-import { findAddedMembers } from '../member-state/added.js';
-import type { LiveMembers } from '../member-state/live.js';
-import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
-import { listAccessChanges } from './access.js';
 import { listAuthorityChanges } from '../edits/authority.js';
 import type { Change } from '../edits/change.js';
 import { automaticChange, isAutomatic, refusedChange, summarizeChanges } from '../edits/change.js';
 import { findRefusedInputs } from '../edits/inputs.js';
 import { listKeyTypeChanges } from '../edits/key-types.js';
 import { findLockouts } from '../edits/lockouts.js';
+import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
+import { findAddedMembers } from '../member-state/added.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import { listAccessChanges } from './access.js';
+import { listSurroundingChanges } from './integrations.js';
 import { manualMembers } from './member-phase/manual.js';
 import type { ChangeList, ListOptions } from './member-phase/phase.js';
 import { memberPhaseOf } from './member-phase/phases.js';
 import { listPortalChanges } from './portal.js';
-import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
-import { listSurroundingChanges } from './integrations.js';
 
 export interface PlannedApply extends ChangeList {
   readonly live: LiveMembers;

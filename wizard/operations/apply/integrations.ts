@@ -9,11 +9,11 @@ import {
   outdatedControlPlaneHosts,
 } from '../../workspace/control-plane.js';
 import type { Workspace } from '../../workspace.js';
+import type { Change } from '../edits/change.js';
+import { automaticChange, manualChange } from '../edits/change.js';
 import { uploadToControlPlane } from '../kubernetes/bundles.js';
 import { lastDirCopySection } from '../sharing/contents.js';
 import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.js';
-import type { Change } from '../edits/change.js';
-import { automaticChange, manualChange } from '../edits/change.js';
 import type { ListOptions } from './member-phase/phase.js';
 
 async function listControlPlaneChanges({ plan, dir }: Workspace): Promise<Change[]> {

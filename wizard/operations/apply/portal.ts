@@ -10,6 +10,8 @@ import { resolveHost } from '../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../runtime/ssh/this-machine.js';
 import { portalFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
+import type { Change } from '../edits/change.js';
+import { automaticChange, manualChange } from '../edits/change.js';
 import {
   hadBackgroundPortal,
   isBackgroundPortalAlive,
@@ -19,8 +21,6 @@ import {
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { startPortalOnHost } from '../portal/start.js';
 import { readPortalTarget } from '../portal/stranded-kits.js';
-import type { Change } from '../edits/change.js';
-import { automaticChange, manualChange } from '../edits/change.js';
 
 /** Whether Quorate can start it: beside a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {

@@ -12,11 +12,11 @@ import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
 import { authenticatesUser, revokedCertificatesOf } from './certificates.js';
 import { beginHistory } from './grants.js';
-import { userJob } from './reconcile-report.js';
-import { tryAsRoot } from './observe.js';
-import { type RevokedUsers, revokeDevice, revokeUsers, type UserJob } from './revoke.js';
 import { type Credential, listCredentials } from './list.js';
+import { tryAsRoot } from './observe.js';
 import { type ReplacedPassword, replacePassword } from './password.js';
+import { userJob } from './reconcile-report.js';
+import { type RevokedUsers, revokeDevice, revokeUsers, type UserJob } from './revoke.js';
 import { deleteStoreUsers, type StoreDeletion } from './store-users.js';
 
 export interface CertificateSelection {

@@ -14,8 +14,8 @@ import { formatTimestamp, quoteIfNeeded } from '../../util/format.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import type { Session } from '../../workspace/session.js';
 import { validUserCertificates } from './certificates.js';
-import { observeStore } from './observe.js';
 import { type OpenConnections, observeOpenConnections } from './connections.js';
+import { observeStore } from './observe.js';
 
 export type Credential =
   | OpenConnections

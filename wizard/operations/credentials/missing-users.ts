@@ -7,8 +7,8 @@ import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
 import { endCredentials } from './end.js';
-import { reportWhatStillWorks } from './report.js';
 import { formatNames, printRevokedUsers, userJob } from './reconcile-report.js';
+import { reportWhatStillWorks } from './report.js';
 import { recordPlannedUsers } from './revoke.js';
 
 const describeMissing = (names: readonly string[]): string =>

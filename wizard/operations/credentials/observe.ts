@@ -8,9 +8,9 @@ import { readPortalRecords } from '../../access/records/people.js';
 import { openPortalStore } from '../../access/records/synchronize.js';
 import { type AccessOfUsers, readResultingAccess } from '../../access/resulting.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
-import type { Plan } from '../../plan/plan.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
+import type { Plan } from '../../plan/plan.js';
 import { hasAdminFiles } from '../../workspace/admin-files.js';
 import type { Session } from '../../workspace/session.js';
 

@@ -1,10 +1,10 @@
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { deleteUser } from '../../access/reconcile.js';
 import { deletePortalUserRecord } from '../../access/records/people.js';
-import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { Plan } from '../../plan/plan.js';
 import { withRootClient } from '../../client/client.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Plan } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Session } from '../../workspace/session.js';
 
 const timeoutMs = 10_000;

@@ -22,10 +22,10 @@ import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
-import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
 import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
+import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
 
 export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
   /** Called before anything is changed, with the members that join afterwards. Reject to abort. */

@@ -3,10 +3,10 @@
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';

@@ -3,16 +3,16 @@
 // Members move one at a time. Until the last one has, each connects to its peers from both its old and its new address,
 // and a peer compares that address with its certificate.
 
+import { tlsHandshake } from '../../client/handshake.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { canonicalHost, hostOfUrl, isIpAddress } from '../../plan/address.js';
 import { type Member, peerHostOf, uncertifiedAddresses } from '../../plan/plan.js';
 import { resolveHost } from '../../runtime/ssh/survey.js';
-import { tlsHandshake } from '../../client/handshake.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
-import { type Change, refusedChange } from './change.js';
 import { type LiveMembers, listEntryOf, observeLiveMembers } from '../member-state/live.js';
 import { readWrittenMember } from '../member-state/written.js';
+import { type Change, refusedChange } from './change.js';
 
 interface Move {
   readonly member: Member;

@@ -5,20 +5,20 @@ import { authorityState, listSubfolders } from '#pki';
 import { authorityArtifact } from '../../artifacts/desired.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { peerUrl } from '../../plan/plan.js';
 import type { ClusterIdentity } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { membersFolder, pkiFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
-import { findUnpreparedMoves } from './moves.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { readWrittenMember } from '../member-state/written.js';
 import type { Change } from './change.js';
 import { refusedChange } from './change.js';
+import { findUnpreparedMoves } from './moves.js';
 
 const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 

@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { formatHexId } from '#cluster';
-import { successfulResults } from '../../util/concurrent.js';
-import type { Member } from '../../plan/plan.js';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
+import type { Member } from '../../plan/plan.js';
+import { successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
 /** What one member reports. A field is undefined if its request failed. */

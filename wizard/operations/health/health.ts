@@ -9,10 +9,10 @@ import type { PendingChange } from '../../runtime/runtime.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { OpenConnections } from '../credentials/connections.js';
-import type { ServiceStatus } from './services.js';
 import type { FileDrift } from './files.js';
 import type { StatusReport } from './report.js';
 import type { WaitingRequest } from './requests.js';
+import type { ServiceStatus } from './services.js';
 
 /** `full` adds the slower checks of `quorate doctor`: every certificate and port, hashes, metrics and this machine. */
 export type HealthDepth = 'quick' | 'full';

@@ -1,10 +1,10 @@
 // Where the hosts' backups are, from their reports and from which members respond. Pure.
 
 import { posix } from 'node:path';
-import { confirmed, type Outcome, unverified } from '../../probes/verification.js';
-import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { snapshotName } from '../../client/snapshot-save.js';
 import { lastBackupTime, type UpkeepReport } from '../../client/upkeep-reports.js';
+import { confirmed, type Outcome, unverified } from '../../probes/verification.js';
+import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import type { MemberReport, StatusReport } from './report.js';
 
 type BackupSettings = Pick<HostUpkeepSettings['backups'], 'folder' | 'command'>;

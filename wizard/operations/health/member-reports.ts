@@ -2,10 +2,10 @@
 
 import type { MemberStatus } from '#cluster';
 import { type EtcdClient, formatHexId } from '#cluster';
+import { alarmKinds } from '../../client/maintenance.js';
 import type { Plan } from '../../plan/plan.js';
 import { upCommandLine } from '../../runtime/hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { alarmKinds } from '../../client/maintenance.js';
 import type { Workspace } from '../../workspace.js';
 import { compareMemberViews } from './agreement.js';
 import type { MemberReport } from './report.js';

@@ -1,5 +1,6 @@
 // Problems of members and their hosts. Pure.
 
+import { alarmTexts } from '../../client/maintenance.js';
 import {
   applyLive,
   type DoctorFinding,
@@ -11,7 +12,6 @@ import {
 import type { Hint, NextStep } from '../../errors/hints.js';
 import { isFilesOnly } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { alarmTexts } from '../../client/maintenance.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { type Health, ifReadable } from './health.js';
 import type { MemberReport } from './report.js';

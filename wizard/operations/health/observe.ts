@@ -6,15 +6,15 @@ import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { InventoryEntry } from '../../certificates/due.js';
 import { collectInventory } from '../../certificates/inventory/inventory.js';
-import type { DoctorFinding } from '../../doctor/finding.js';
-import { WizardError } from '../../errors/errors.js';
-import type { Finding } from '../../errors/finding.js';
-import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
-import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
 import { savedBackups } from '../../client/backup-files.js';
 import { servesKubernetes, withRootClient, withSharedRoot } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
+import type { DoctorFinding } from '../../doctor/finding.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Finding } from '../../errors/finding.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
+import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
+import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { signingKeyFingerprint } from '../../workspace/dir-copy.js';
 import { kitsFolder, pkiFolder } from '../../workspace/layout.js';
@@ -28,12 +28,12 @@ import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { type ObservedMembers, observeLiveMembers, reachablePlan } from '../member-state/live.js';
 import { hasMemberTree } from '../member-state/written.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
-import { observeServices } from './services.js';
 import { collectClusterStatus } from './collect.js';
 import { observeFiles } from './files.js';
 import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
 import { isServing, type StatusReport } from './report.js';
 import { observeWaitingRequests } from './requests.js';
+import { observeServices } from './services.js';
 
 /** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
 export const observeHealth = (workspace: Workspace, depth: HealthDepth): Promise<Health> =>

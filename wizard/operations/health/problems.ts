@@ -12,7 +12,6 @@ import {
   findingKey,
 } from '../../doctor/finding.js';
 import { rotationFindings } from '../../doctor/rotation.js';
-import { serviceFindings } from './services.js';
 import { accessProblems } from './access.js';
 import { editProblems, withEditHints } from './edits.js';
 import { fileProblems } from './files.js';
@@ -20,6 +19,7 @@ import { type Health, ifReadable } from './health.js';
 import { hostProblems, memberProblems } from './members.js';
 import { requestFindings } from './requests.js';
 import { revocationProblems } from './revocations.js';
+import { serviceFindings } from './services.js';
 import { upkeepProblems } from './upkeep.js';
 
 /** Errors first, then warnings, then notes. */

@@ -2,11 +2,11 @@ import { computeDrift } from '../../access/drift.js';
 import type { AccessChange } from '../../access/plan-access.js';
 import { type DoctorFinding, dedupeAndSortFindings, doctorAdvisoryFinding } from '../../doctor/finding.js';
 import type { HostInstallation } from '../upkeep/on-host/installation.js';
-import type { ServiceStatus } from './services.js';
 import type { Health } from './health.js';
 import { availabilityProblems } from './members.js';
 import { findProblems } from './problems.js';
 import { formatDaysLeft, isRenewalDue, type StatusReport } from './report.js';
+import type { ServiceStatus } from './services.js';
 import { hostUpkeepProblems } from './upkeep.js';
 
 /** What `quorate status` shows, in every format. */

@@ -13,8 +13,8 @@ import {
 } from '#pki';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { readKubeadmFiles } from '../../certificates/inventory/foreign.js';
-import { kubeadmProfiles } from '../../certificates/kubeadm-profiles.js';
 import { fetchServedCertificates } from '../../certificates/inventory/served.js';
+import { kubeadmProfiles } from '../../certificates/kubeadm-profiles.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Member } from '../../plan/plan.js';
 import { openRootShell, writeHostFiles } from '../../runtime/ssh/root-shell.js';

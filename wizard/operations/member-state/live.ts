@@ -1,15 +1,15 @@
 // Asks each member of the plan which cluster it is in.
 
-import { allowTunnels } from '../../runtime/runtimes.js';
 import type { EtcdClient, MemberInfo, MemberStatus } from '#cluster';
-import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { clientUrl } from '../../plan/plan.js';
-import { unanswered } from '../../rollout/observe.js';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
 import { findMemberInfo } from '../../client/membership.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { clientUrl } from '../../plan/plan.js';
+import { unanswered } from '../../rollout/observe.js';
+import { allowTunnels } from '../../runtime/runtimes.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { withWrittenAddress } from './written.js';
 

@@ -1,15 +1,15 @@
 // Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
 
 import type { EtcdClient, MemberInfo } from '#cluster';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
-import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections, responseTimeoutMs } from '../../client/health.js';
 import { respondingMembers } from '../../client/maintenance.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 
 export interface MemberDifferences {
   /** Without members that never started. */

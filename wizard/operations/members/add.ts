@@ -1,5 +1,7 @@
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireIssuable } from '../../certificates/plan-edits.js';
+import { withRootClient } from '../../client/client.js';
+import { addLearner, tryPromote } from '../../client/membership.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
@@ -7,13 +9,11 @@ import { withMember } from '../../plan/edit-text.js';
 import { type Member, type NewMember, peerHostOf, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import { withRootClient } from '../../client/client.js';
-import { addLearner, tryPromote } from '../../client/membership.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
-import { applyPlanFiles } from '../plan-files.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
+import { applyPlanFiles } from '../plan-files.js';
 
 export interface MembershipOptions {
   /** The release for a host that has none installed. */

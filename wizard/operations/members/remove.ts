@@ -1,23 +1,23 @@
 import type { EtcdClient, MemberInfo } from '#cluster';
+import { withRootClient } from '../../client/client.js';
+import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../client/membership.js';
+import { deleteUpkeepReport } from '../../client/upkeep-reports.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { successfulResults } from '../../util/concurrent.js';
 import { withoutMember } from '../../plan/edit-text.js';
 import { requireRemovablePod } from '../../plan/kubernetes-checks.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { backupSettings, hasHostUpkeep } from '../../plan/plan.js';
-import { withRootClient } from '../../client/client.js';
-import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../client/membership.js';
-import { deleteUpkeepReport } from '../../client/upkeep-reports.js';
+import { successfulResults } from '../../util/concurrent.js';
 import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace.js';
-import { applyPlanFiles } from '../plan-files.js';
 import { findRefusedEdits, throwRefusals } from '../edits/refusals.js';
+import { compareMemberLists } from '../member-state/unplanned.js';
+import { applyPlanFiles } from '../plan-files.js';
 import { startCluster } from '../start/local.js';
 import { withMembershipLock } from './add.js';
 import { revokeMemberCertificates } from './revoke.js';
-import { compareMemberLists } from '../member-state/unplanned.js';
 
 /** The result of taking a member out of the cluster. */
 export interface Eviction {

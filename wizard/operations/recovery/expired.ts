@@ -10,9 +10,9 @@ import {
 } from '../../certificates/managed.js';
 import { renewManagedCertificates } from '../../certificates/renew.js';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';

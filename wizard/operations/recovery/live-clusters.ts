@@ -2,13 +2,13 @@
 
 import { type EtcdClient, formatHexId, type MemberInfo, revision } from '#cluster';
 import { hasPendingAccess } from '../../access/at-start.js';
-import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
-import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
-import type { ListedMember, LiveCluster } from '../../rollout/recovery/model.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
 import { alarmKinds, type EndpointStatus, isLeader, respondingMembers } from '../../client/maintenance.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
+import type { ListedMember, LiveCluster } from '../../rollout/recovery/model.js';
+import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
 interface Responder extends EndpointStatus {

@@ -3,13 +3,13 @@
 import assert from 'node:assert';
 import { join } from 'node:path';
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { RolloutExecutor } from '../../rollout/executor.js';
 import { offlineObservation } from '../../rollout/observe.js';
 import { planFileUpdate } from '../../rollout/planner.js';
 import { compareLogs } from '../../rollout/recovery/model.js';
 import type { ChangeScope, MemberFacts, RolloutAction, RolloutDriver, RolloutStep } from '../../runtime/driver.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { newCopyFolder } from './repair.js';
 

@@ -9,10 +9,10 @@ import {
   type SnapshotEntry,
   type SnapshotKey,
 } from '#cluster/snapshots';
-import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
 import { upkeepPrefix } from '../../client/upkeep-reports.js';
+import { WizardError } from '../../errors/errors.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { isForeignStamp, isOfOtherCluster } from './backup-contents.js';

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.js';
 import { type LiveCluster, type MemberState, namesOf, type ObservedCluster } from '../../rollout/recovery/model.js';
 import type { DataFacts } from '../../runtime/data-facts.js';
 import type { MemberDataAccess, MemberFacts } from '../../runtime/driver.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
 import { readRestoreRecord } from '../../workspace/restore-record.js';
 import { isReplacingData } from '../../workspace/staged-data.js';

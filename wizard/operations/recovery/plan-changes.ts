@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { type LedgerEntry, pathExists } from '#pki';
 import { requireIssuable } from '../../certificates/plan-edits.js';
+import { acceptsConnections } from '../../client/health.js';
 import {
   withJoiningMember,
   withMember,
@@ -12,7 +13,6 @@ import {
 } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import type { Fate } from '../../rollout/recovery/model.js';
-import { acceptsConnections } from '../../client/health.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../workspace/layout.js';
 import { type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { membersAwaitingRebuild, rebuildStateSection } from '../../workspace/rebuild-record.js';

@@ -1,9 +1,9 @@
 import assert from 'node:assert';
 import type { Member } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
-import { type RecoveryRequest, recoverCluster } from './recover.js';
 import { type JoinOutcome, type MembershipOptions, withMembershipLock } from '../members/add.js';
 import { rejectPortalHostRemoval } from '../members/remove.js';
+import { type RecoveryRequest, recoverCluster } from './recover.js';
 
 /** Replaces a member by an empty one, which may have another address. @throws like `recoverCluster` */
 export const replaceMember = (

@@ -8,8 +8,8 @@ import { openPortalStore } from '../../access/records/synchronize.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext, type ArtifactRunOptions } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/managed.js';
-import { hasHostUpkeep, type Plan, usersOf } from '../../plan/plan.js';
 import { withRootClient } from '../../client/client.js';
+import { hasHostUpkeep, type Plan, usersOf } from '../../plan/plan.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../workspace/layout.js';
 import { generatePassword } from '../../workspace/passwords.js';
 

@@ -1,6 +1,6 @@
 import { type CustomProfile, isSignedBy, profiles } from '#pki';
-import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
 import { type Credentials, type Endpoint, requestHealth, tlsHandshake } from '../../client/handshake.js';
+import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
 import { type AuthorityContext, withDirAuthority } from '../../workspace/authority.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.

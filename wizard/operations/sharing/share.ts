@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { currentUsername, ensureFolder, privateMode, replaceFile } from '#pki';
+import { backupFolder } from '../../client/backup-files.js';
 import { isRefusedEdit, WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
@@ -14,7 +15,6 @@ import { backupSettings, type Plan } from '../../plan/plan.js';
 import { newFingerprintHint, pullHint } from '../../runtime/hints.js';
 import type { SharedHosts } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { backupFolder } from '../../client/backup-files.js';
 import { escapeInvisible } from '../../util/format.js';
 import {
   type DirCopyHeader,

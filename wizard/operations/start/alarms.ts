@@ -1,8 +1,8 @@
 // Alarms outlast restarts, so members that have started and elected a leader may still reject writes.
 
 import type { RaisedAlarm } from '#cluster';
-import { command } from '../../errors/hints.js';
 import { alarmTexts } from '../../client/maintenance.js';
+import { command } from '../../errors/hints.js';
 import type { Session } from '../../workspace/session.js';
 
 export type Alarms = readonly RaisedAlarm['kind'][];

@@ -1,13 +1,13 @@
 // Lets the members that were added to the plan join the running cluster.
 
+import { withRootClient } from '../../client/client.js';
+import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../rollout/rollout.js';
 import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
-import { withRootClient } from '../../client/client.js';
-import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { withoutMembers } from '../member-state/added.js';

@@ -1,4 +1,5 @@
 import { updatePathsAfterDirMove } from '../../artifacts/own-paths.js';
+import { alarmKinds } from '../../client/maintenance.js';
 import { resumeHint, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
@@ -11,17 +12,16 @@ import { rememberMembers, wasMember } from '../../runtime/local/known-members.js
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { alarmKinds } from '../../client/maintenance.js';
 import { withLock } from '../../workspace/lock.js';
 import { readMemberPid, requireLocalPids } from '../../workspace/pid-files.js';
 import type { Session } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
 import { openWorkspace } from '../../workspace.js';
-import type { Alarms } from './alarms.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
-import { joinAddedMembers, prepareAddedMembers } from './join.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import type { Alarms } from './alarms.js';
 import { checkTlsFilesBeforeStart } from './check-files.js';
+import { joinAddedMembers, prepareAddedMembers } from './join.js';
 
 export interface StartupResult {
   /** The members that this call started, and that run. */

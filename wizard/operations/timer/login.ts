@@ -3,12 +3,12 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Finding } from '../../errors/finding.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { collectText } from '../../runtime/ssh/channel.js';
 import { isRefusedLogin } from '../../runtime/ssh/failures.js';
 import { sshArguments } from '../../runtime/ssh/ssh.js';
 import { localChannel, runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Session } from '../../workspace/session.js';
 
 const timeoutMs = 30_000;

@@ -10,6 +10,8 @@ import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
 import { readUpkeepResults } from '../../workspace/upkeep-record.js';
+import { notRunFinding, observeTimerRun, runTimerNow } from './last-run.js';
+import { checkUnattendedLogin } from './login.js';
 import { checkRootJobDir } from './root-job.js';
 import {
   canManageTimers,
@@ -26,8 +28,6 @@ import {
   timerStopsAtLogout,
   timerUnitName,
 } from './timer.js';
-import { checkUnattendedLogin } from './login.js';
-import { notRunFinding, observeTimerRun, runTimerNow } from './last-run.js';
 
 type Place = Pick<Session, 'dir' | 'signal'>;
 

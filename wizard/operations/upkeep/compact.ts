@@ -3,9 +3,9 @@
 import * as z from 'zod';
 import type { EtcdClient } from '#cluster';
 import { dayMs } from '#pki';
-import { hasHostUpkeep } from '../../plan/plan.js';
 import { withRootClient } from '../../client/client.js';
 import { compactTo, currentRevision } from '../../client/maintenance.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
 import { isInFuture } from '../../util/clock-skew.js';
 import { StateSection } from '../../workspace/state.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';

@@ -1,9 +1,9 @@
 import type { EtcdClient } from '#cluster';
+import { withRootClient } from '../../client/client.js';
+import { alarmKinds, alarmTexts, defragmentSequentially, respondingMembers } from '../../client/maintenance.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors/errors.js';
 import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
-import { withRootClient } from '../../client/client.js';
-import { alarmKinds, alarmTexts, defragmentSequentially, respondingMembers } from '../../client/maintenance.js';
 import { withLock } from '../../workspace/lock.js';
 import type { UpkeepTask } from './task.js';
 

@@ -1,11 +1,6 @@
 // Reports the certificates that are still due after upkeep has renewed what it can.
 
-import {
-  describeEntry,
-  formatWarnings,
-  type InventoryEntry,
-  needsRenewal,
-} from '../../certificates/due.js';
+import { describeEntry, formatWarnings, type InventoryEntry, needsRenewal } from '../../certificates/due.js';
 import { WizardError } from '../../errors/errors.js';
 import type { UpkeepJob } from './task.js';
 

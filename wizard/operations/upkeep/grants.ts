@@ -3,8 +3,8 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
 import { withRootClient } from '../../client/client.js';
 import { observeOpenConnections, openConnectionWarnings } from '../credentials/connections.js';
-import { isUnreachable } from '../users/add.js';
 import { updateGrants } from '../credentials/grants.js';
+import { isUnreachable } from '../users/add.js';
 import type { UpkeepTask } from './task.js';
 
 const timeoutMs = 120_000;

@@ -1,7 +1,7 @@
 import { Gauge, Registry } from 'prom-client';
 import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import type { Plan } from '../../plan/plan.js';
 import { savedBackups } from '../../client/backup-files.js';
+import type { Plan } from '../../plan/plan.js';
 import { overdueTasks } from '../../workspace/upkeep-record.js';
 
 /** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */

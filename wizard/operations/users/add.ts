@@ -3,6 +3,7 @@ import { ClusterError, withTimeout } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireIssuable } from '../../certificates/plan-edits.js';
+import { withRootClient } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { withGrants, withoutUser, withUser } from '../../plan/edit-text.js';
@@ -15,19 +16,18 @@ import { confirmRevocations, expectRejection } from '../../probes/revocations.js
 import { kitProbe, userRolesProbe } from '../../probes/users.js';
 import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { withRootClient } from '../../client/client.js';
 import type { AuthorityContext } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
-import { applyPlanFiles } from '../plan-files.js';
-import { deliverRevocations } from '../deliver-certificates.js';
 import { certificatesOutsideKit, hasRevokedKit, revokedCertificatesOf } from '../credentials/certificates.js';
 import { addUserAccess, updateGrants } from '../credentials/grants.js';
-import { withProposedRole } from './own-role.js';
-import { loginFieldsFor } from './password-login.js';
 import { printRevokedUsers } from '../credentials/reconcile-report.js';
 import { revokeFormerHolders } from '../credentials/revoke.js';
+import { deliverRevocations } from '../deliver-certificates.js';
+import { applyPlanFiles } from '../plan-files.js';
+import { withProposedRole } from './own-role.js';
+import { loginFieldsFor } from './password-login.js';
 
 export interface PlanEditOptions extends AuthorityContext {
   readonly now: Date;

@@ -6,21 +6,21 @@ import { type Certificate, listFolder, PkiError, pathExists, readCertificates, r
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../certificates/ca-history.js';
 import { memberTlsEndpoints } from '../../certificates/verify/endpoints.js';
+import { readAdminTls } from '../../client/client.js';
+import { tlsHandshake } from '../../client/handshake.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import type { Plan, Role } from '../../plan/plan.js';
 import { type Probe, withNewConnection } from '../../probes/members.js';
 import { trySignIn } from '../../probes/users.js';
-import { readAdminTls } from '../../client/client.js';
-import { tlsHandshake } from '../../client/handshake.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { issuedFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace.js';
+import { distinctClients, readClientCertificates } from '../adopt/clients.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { withProposedRole } from './own-role.js';
-import { distinctClients, readClientCertificates } from '../adopt/clients.js';
 
 export interface ExistingClient extends KnownClient {
   /** `member`: it is a member's certificate, which a client may use too. */

@@ -1,6 +1,6 @@
 import { coversIntervals, type EtcdClient, formatHexId, keyToLatin1, type LeaseInfo } from '#cluster';
-import type { EffectivePermissions } from '../../client/permissions.js';
 import { formatKey } from '../../access/format-keys.js';
+import type { EffectivePermissions } from '../../client/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 
 /** Limits the number of requests. */

@@ -4,8 +4,11 @@ import { type EtcdClient, withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { openDirSite } from '../../access/dir-site.js';
+import { formatPermissions } from '../../access/format-keys.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import { readAccess } from '../../access/live.js';
+import { applyAccessChange, planRoleChange, readAccessFacts } from '../../access/sync.js';
+import { withRootClient } from '../../client/client.js';
 import {
   arePermissionsEqual,
   coversPermissions,
@@ -16,20 +19,17 @@ import {
   subtractPermissions,
   toEffectivePermissions,
 } from '../../client/permissions.js';
-import { applyAccessChange, planRoleChange, readAccessFacts } from '../../access/sync.js';
-import { formatPermissions } from '../../access/format-keys.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { withoutRole, withPermissions, withRole } from '../../plan/edit-text.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { type Access, type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
-import { withRootClient } from '../../client/client.js';
-import { didYouMean } from '../../util/nearest.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../util/format.js';
+import { didYouMean } from '../../util/nearest.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { beginHistory } from '../credentials/grants.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { invalidAnswerError, invalidUserError, isUnreachable, type PlanEditOptions } from './add.js';
-import { beginHistory } from '../credentials/grants.js';
 
 const timeoutMs = 30_000;
 

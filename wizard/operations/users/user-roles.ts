@@ -11,13 +11,13 @@ import { command } from '../../errors/hints.js';
 import { withGrants } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { parseExpiry } from '../../plan/until.js';
-import { didYouMean } from '../../util/nearest.js';
 import { quoteValue } from '../../util/format.js';
+import { didYouMean } from '../../util/nearest.js';
 import { editPlan } from '../../workspace/plan-store.js';
-import { applyPlanFiles } from '../plan-files.js';
-import { changeStoreAsRoot, requireRole } from './roles.js';
-import { invalidAnswerError, invalidUserError, type PlanEditOptions } from './add.js';
 import { updateGrants } from '../credentials/grants.js';
+import { applyPlanFiles } from '../plan-files.js';
+import { invalidAnswerError, invalidUserError, type PlanEditOptions } from './add.js';
+import { changeStoreAsRoot, requireRole } from './roles.js';
 
 export interface RoleChange {
   readonly user: string;

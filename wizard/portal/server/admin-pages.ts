@@ -5,8 +5,8 @@ import { shortFingerprint } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { type RoleReport, reportAccess, roleRemarks, type UserReport } from '../../access/desired/report.js';
 import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
-import { groupByUser } from '../../access/history/grants.js';
 import { describeEvent } from '../../access/history/format.js';
+import { groupByUser } from '../../access/history/grants.js';
 import type { Device } from '../../access/records/devices.js';
 import { type AccessRequestTerms, describeProof, type InvitationWithId } from '../../access/records/invitations.js';
 import {

@@ -3,8 +3,8 @@ import { redeemAdminLink } from '../../access/records/admin-links.js';
 import { recordKeyId } from '../../access/records/sealed.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import type { PortalContext } from '../context.js';
-import { readUserPermissions } from '../issuing.js';
 import { certificateRejectedError, EnrolmentError } from '../errors.js';
+import { readUserPermissions } from '../issuing.js';
 import { type Caller, isIssuedByPortal } from '../renewal.js';
 import { Sessions } from '../sessions.js';
 

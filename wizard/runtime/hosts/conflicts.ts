@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible, pluralize } from '../../util/format.js';
 import {
   type CrlSummary,

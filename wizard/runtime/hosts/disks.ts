@@ -3,8 +3,8 @@
 import { writeFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { privateMode } from '#pki';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { snapshotTime } from '../../client/snapshot-save.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { parseJson } from '../../util/input.js';
 import { stateFile } from '../../workspace/layout.js';
 import type { ByMember, HostBackup, HostDisks } from '../host-disks.js';

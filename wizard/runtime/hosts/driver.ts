@@ -1,4 +1,3 @@
-import { allowTunnels } from './allow-tunnels.js';
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import { engineFor } from '../../engine/engines.js';
@@ -17,6 +16,7 @@ import type {
 } from '../driver.js';
 import { hostRemedy, mentionsOtherCluster } from '../log-patterns.js';
 import { asHostError, unusableHostsError } from '../ssh/connect.js';
+import { allowTunnels } from './allow-tunnels.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
 import { type HostProbe, parseHostFacts } from './facts.js';
@@ -70,10 +70,7 @@ export class HostDriver implements RolloutDriver {
     const { isDeployment, replaceCa, restore } = this.#request;
     const needsAll = replaceCa === true || restore === true || !(await isDeployed(dir)) || targets.length === 0;
     if (isDeployment === true && needsAll && failures.size > 0) throw unusableHostsError([...failures.values()]);
-    allowTunnels(
-      { ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] },
-      dir,
-    );
+    allowTunnels({ ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] }, dir);
     const probes = this.#probes;
     const reached = targets.map(({ member, present, state, release, hasRestoredData, host, facts }) => ({
       member,

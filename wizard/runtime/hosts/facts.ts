@@ -1,9 +1,9 @@
 // Reads what templates/host/facts.sh reports.
 
-import { readFactLines } from '../ssh/fact-lines.js';
 import type { ReleaseName } from '../../packaging/release.js';
 import { type ChangeScope, changeScopes, type HostObstacle, hostObstacleKinds } from '../driver.js';
 import { imageVersion } from '../host-layout.js';
+import { readFactLines } from '../ssh/fact-lines.js';
 import { type Installation, parseInstallation } from './installation.js';
 
 /** An etcd that Quorate did not install, which is running or whose takeover was interrupted. */

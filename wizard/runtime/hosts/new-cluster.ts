@@ -1,5 +1,5 @@
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible } from '../../util/format.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { Host, type HostContext } from './host.js';

@@ -1,8 +1,8 @@
 import { stateOf } from '#pki';
-import { successfulResults } from '../../util/concurrent.js';
+import { withRootClient } from '../../client/client.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
-import { withRootClient } from '../../client/client.js';
+import { successfulResults } from '../../util/concurrent.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
 import { detectConflicts, rejectConflicts } from './conflicts.js';

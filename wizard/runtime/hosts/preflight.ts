@@ -5,7 +5,6 @@ import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import { canonicalHost, isIpAddress } from '../../plan/address.js';
 import {
   certifiedAddresses,
@@ -17,6 +16,7 @@ import {
   peerUrl,
   quorumSize,
 } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { restoredFolder } from '../../workspace/layout.js';
 import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, parseHostProbe } from './facts.js';

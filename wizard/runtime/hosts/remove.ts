@@ -1,6 +1,6 @@
 import { WizardError } from '../../errors/errors.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Member } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { recordAdoptedMembers } from '../../workspace/adoption.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { rejectConflicts } from './conflicts.js';

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { namespaceOf } from '../../plan/namespace.js';
 import type { Plan } from '../../plan/plan.js';
-import { valueAt } from '../../util/input.js';
 import { escapeInvisible } from '../../util/format.js';
+import { valueAt } from '../../util/input.js';
 
 export const contextOptions = ({ cluster }: Plan): readonly string[] =>
   cluster.kubernetes?.context === undefined ? [] : [`--context=${cluster.kubernetes.context}`];

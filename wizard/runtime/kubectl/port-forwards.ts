@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import type { Plan } from '../../plan/plan.js';
 import { escapeInvisible } from '../../util/format.js';
-import { kubectlOptions } from './kubectl.js';
 import { type KubectlForward, startKubectlForward } from './forward.js';
+import { kubectlOptions } from './kubectl.js';
 
 interface Options {
   readonly signal?: AbortSignal;

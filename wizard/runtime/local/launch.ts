@@ -1,10 +1,10 @@
-import { LaunchCommand } from '../processes.js';
 import { join } from 'node:path';
 import type { Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { memberDataFolder, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
+import type { LaunchCommand } from '../processes.js';
 
 /** The member's data folder; absolute if `dir` is. */
 export const localDataFolder = (

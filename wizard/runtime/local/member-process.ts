@@ -16,8 +16,8 @@ import {
 } from '../../workspace/pid-files.js';
 import { processIdentity } from '../../workspace/process-identity.js';
 import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
-import { spawnDetached, stopProcess } from '../processes.js';
 import type { LaunchCommand } from '../processes.js';
+import { spawnDetached, stopProcess } from '../processes.js';
 import { logPath, readExitReason } from './member-log.js';
 import { recordStart } from './start-record.js';
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
+import { withRootClient } from '../../client/client.js';
+import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../client/health.js';
+import { updatePeerUrls } from '../../client/membership.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
-import { withRootClient } from '../../client/client.js';
-import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../client/health.js';
-import { updatePeerUrls } from '../../client/membership.js';
 import { runFolder } from '../../workspace/layout.js';
 import { readMemberPid } from '../../workspace/pid-files.js';
 import { upCommandLine } from '../hints.js';

@@ -1,5 +1,3 @@
-
-
 /** Reads lines `KEY VALUE`. */
 export function readFactLines(text: string) {
   const lines = text.split('\n');

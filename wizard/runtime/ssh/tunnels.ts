@@ -1,9 +1,9 @@
 // Sends requests to the store through SSH when this machine can reach no member directly, as behind a bastion, and
 // always those for a separate peer network.
 
+import { tryConnect } from '../../client/transport.js';
 import { isUnspecified, urlHost } from '../../plan/address.js';
 import { hasPeerNetwork, listenAddress, type Member, peerHostOf, peerListenAddress } from '../../plan/plan.js';
-import { tryConnect } from '../../client/transport.js';
 import type { HostConnection } from './connection.js';
 import { SshChannel } from './ssh.js';
 

@@ -3,8 +3,8 @@
 import { command } from '../../errors/hints.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
-import { valueAt } from '../../util/input.js';
 import { escapeInvisible } from '../../util/format.js';
+import { valueAt } from '../../util/input.js';
 import { manualPath } from '../../version.js';
 import { kubectlCommand } from '../kubectl/kubectl.js';
 

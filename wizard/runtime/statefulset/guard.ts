@@ -9,9 +9,9 @@ import type { Plan } from '../../plan/plan.js';
 import { valueAt } from '../../util/input.js';
 import { crlFileName, memberFiles, pkiFolder } from '../../workspace/layout.js';
 import { detectConflicts } from '../hosts/conflicts.js';
+import { getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 import type { GuardOptions } from '../runtime.js';
 import { volumeWarnings } from './findings.js';
-import { getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 
 /**
  * @returns why the Secret could not be read, if so

@@ -10,11 +10,11 @@ import { namespaceOf } from '../../plan/namespace.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
 import { manualPath } from '../../version.js';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
+import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 import { memberSettings } from '../member-settings.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
 import { podFaults } from './findings.js';
-import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 
 const secretFolder = '/etc/quorate';
 const volumeFolder = '/var/lib/quorate';

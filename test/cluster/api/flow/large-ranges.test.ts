@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { eventually } from '../../../support/eventually.js';
+import { until } from '../../../support/wait.js';
 import { get, put } from '../../store/operations.js';
 import { startFront } from '../http/front.js';
 import { ask, statusText } from '../raw-calls.js';
@@ -67,7 +67,7 @@ test('a queued range is not built, ends at its deadline, and survives a compacti
   const { keys } = front.state.metrics;
   const before = keys.ranges;
   const queued = ask(session, largeList);
-  await eventually('its size is estimated', () => keys.ranges > before);
+  await until('its size is estimated', () => keys.ranges > before);
   t.regex(statusText(await ask(session, { ...largeList, headers: { 'grpc-timeout': '50m' } })), /^4 /);
   t.true(keys.ranges - before <= 2);
   front.kv.apply(put('k2000', 'new'));
@@ -81,7 +81,7 @@ test('a client that does not read a range beyond the budget is disconnected', as
   const front = await startFilled(t, 50_000, 40);
   const session = connectTo(t, front);
   sendOnly(session, largeList);
-  await t.notThrowsAsync(eventually('the connection is closed', () => session.destroyed));
+  await t.notThrowsAsync(until('the connection is closed', () => session.destroyed));
 });
 
 test('a range is served even if its revision is compacted after every page', async (t) => {

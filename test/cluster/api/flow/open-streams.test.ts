@@ -1,9 +1,9 @@
 import test, { type ExecutionContext } from 'ava';
 import { type LogFields, silentLogger } from '../../../../cluster/logger.js';
 import { kvMethods, leaseMethods, lockMethods, watchMethods } from '../../../../cluster/wire/services.js';
-import { until } from '../../../support/until.js';
 import { Client, type Outcome } from '../../../limits/client.js';
 import { inBatches, openWatch, times, watchThroughGateway } from '../../../limits/loads.js';
+import { until } from '../../../support/wait.js';
 import { type FrontOptions, startFront } from '../http/front.js';
 
 const refusedAtLimit = 'refused a call at a limit';

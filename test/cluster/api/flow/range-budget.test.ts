@@ -1,7 +1,8 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { RangeBudget } from '../../../../cluster/api/flow/range-budget.js';
-import { eventually, recordingLogger } from '../../../support/eventually.js';
+import { recordingLogger } from '../../../support/recording-logger.js';
+import { until } from '../../../support/wait.js';
 import { heldAnswers, readerOf } from './readers.js';
 
 const limits = { connectionBytes: 10, allBytes: 100 };
@@ -34,7 +35,7 @@ test('an unread response closes its connection, but one that is still being buil
   t.true(held.ranges.tryReserve(stalled, 80));
   const waiting = held.ranges.reserve(callOf('waiting'), 80);
   held.ranges.sending(stalled, 80);
-  await eventually('a connection is closed', () => closed.length > 0);
+  await until('a connection is closed', () => closed.length > 0);
   await waiting;
   t.deepEqual(closed, ['stalled']);
 });
@@ -46,7 +47,7 @@ test('the log names the clients that hold the budget while a range waits for it'
   ranges.tryReserve({ unread: readerOf('small') }, 70);
   ranges.tryReserve(large, 90);
   const waiting = ranges.reserve({ unread: readerOf('waiting') }, 70);
-  await eventually('the warning', () => logger.lines.length > 0);
+  await until('the warning', () => logger.lines.length > 0);
   t.like(logger.lines[0]?.fields, {
     'waiting-ranges': 1,
     holders: [

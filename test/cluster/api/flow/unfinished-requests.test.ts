@@ -4,8 +4,8 @@ import { connect, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { kvMethods, watchMethods } from '../../../../cluster/wire/services.js';
-import { eventually } from '../../../support/eventually.js';
 import { callFrames, opening, rawConnection } from '../../../support/raw-http2.js';
+import { until } from '../../../support/wait.js';
 import { startFront, type TestFront } from '../http/front.js';
 import { ask, framed, openSession, statusText } from '../raw-calls.js';
 import { connectTo } from './calls.js';
@@ -44,7 +44,7 @@ for (const [what, path] of [
       t.is(statusText(await ask(bystander, { path: put.path, chunks: [putOf(300_000)] })), '0');
     }
     // One of them lives on until it is given up.
-    const living = await eventually('the other is closed', () => {
+    const living = await until('the other is closed', () => {
       const open = begun.filter(({ stream }) => !stream.destroyed);
       return open.length === 1 ? open : undefined;
     });
@@ -66,7 +66,7 @@ test('thousands of unfinished calls do not affect other calls on their connectio
     socket.write(callFrames(stream, path, Buffer.of(0, 0, 0), false));
   }
   socket.write(callFrames(6001, put.path, putOf(10), true));
-  await eventually('the last call is answered', () => front.kv.revision >= 2);
+  await until('the last call is answered', () => front.kv.revision >= 2);
   t.is(statusText(await ask(sessionOf(t, front), { path: put.path, chunks: [putOf(10)] })), '0');
 });
 
@@ -102,11 +102,11 @@ test('a JSON stream stays open after its first message, however long nothing fol
   socket.on('data', (chunk: Buffer) => {
     heard += chunk.toString();
   });
-  await eventually('the watch is there', () => heard.includes('"created":true'));
+  await until('the watch is there', () => heard.includes('"created":true'));
   // Another that is silent from the beginning shows that the time is over.
   await once(say(t, front, head('/v3/watch')), 'close');
   await front.client().put('k', 'v');
-  await eventually('the event comes', () => heard.includes('"value":"dg=="'));
+  await until('the event comes', () => heard.includes('"value":"dg=="'));
   t.false(socket.destroyed);
 });
 

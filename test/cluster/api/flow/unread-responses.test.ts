@@ -5,8 +5,8 @@ import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { kvMethods } from '../../../../cluster/wire/services.js';
 import { type TlsFiles, testAuthority } from '../../../support/certificates.js';
-import { eventually } from '../../../support/eventually.js';
 import { callFrames, opening, rawConnection } from '../../../support/raw-http2.js';
+import { until } from '../../../support/wait.js';
 import { startFront, type TestFront } from '../http/front.js';
 import { ask, framed, openSession, statusText } from '../raw-calls.js';
 
@@ -105,7 +105,7 @@ test('twelve TLS connections that read nothing are limited individually, and do 
   // Sockets take some megabytes before they are full, and then each connection holds two answers.
   const takes = 8 * mebibyte;
   const readsMax = hogs * (2 + takes / largeBytes);
-  await eventually('the connections are read for', () => reads(front) - before >= 2 * hogs);
+  await until('the connections are read for', () => reads(front) - before >= 2 * hogs);
   for (let times = 0; times < 20; times++) t.truthy(await bystander.put('small', String(times)));
   t.true(reads(front) - before <= readsMax, `${reads(front) - before} reads`);
   t.true(reads(front) - before < 20 * hogs, 'some are still to be read for');
@@ -129,7 +129,7 @@ test('streams count too: a client with many unread messages is paused, and other
   const [hog, bystander] = [sessionOf(t, front), sessionOf(t, front)];
   const before = reads(front);
   const streams = Array.from({ length: 40 }, () => unread(hog, rangeStream.path).stream);
-  await eventually('some are read for', () => reads(front) - before >= 4);
+  await until('some are read for', () => reads(front) - before >= 4);
   t.is(statusText(await ask(bystander, rangeCall)), '0');
   t.true(reads(front) - before <= 14, `${reads(front) - before} reads`);
   const ended = Promise.all(streams.map((stream) => once(stream.resume(), 'close')));
@@ -152,7 +152,7 @@ test('responses of the JSON gateway count too', async (t) => {
   const closed = sockets.map((socket) => once(socket, 'close'));
   for (const socket of sockets) socket.write(text.repeat(20));
   // What was closed is seen by who reads to the end of it.
-  await eventually('calls were read for', () => reads(front) >= 8);
+  await until('calls were read for', () => reads(front) >= 8);
   t.is(statusText(await ask(sessionOf(t, front), rangeCall)), '0');
   t.true(reads(front) < 80, `${reads(front)} reads`);
   for (const socket of sockets) socket.destroy();

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { kvMethods } from '../../../../cluster/wire/services.js';
-import { eventually } from '../../../support/eventually.js';
+import { until } from '../../../support/wait.js';
 import { put } from '../../store/operations.js';
 import { startFront } from '../http/front.js';
 import { ask, framed, type RawCall, statusText } from '../raw-calls.js';
@@ -44,7 +44,7 @@ for (const [name, call] of Object.entries({
   test(`applied ${name} get their responses, even above the connection's limit`, async (t) => {
     const { log, session } = await startDelayed(t);
     const responses = Promise.all(Array.from({ length: 10 }, () => ask(session, call)));
-    await eventually('all are proposed', () => log.proposed === 10);
+    await until('all are proposed', () => log.proposed === 10);
     log.commit();
     for (const response of await responses) {
       t.is(statusText(response), '0');

@@ -17,7 +17,8 @@ import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
 import { Metrics } from '../../../../cluster/metrics.js';
 import type { RequestOf, ResponseOf } from '../../../../cluster/wire/method.js';
 import { watchMethods } from '../../../../cluster/wire/services.js';
-import { eventually, recordingLogger } from '../../../support/eventually.js';
+import { recordingLogger } from '../../../support/recording-logger.js';
+import { until } from '../../../support/wait.js';
 import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
 
@@ -168,7 +169,7 @@ test('a client that cancels ends the requests and aborts the signal', async (t) 
   talk.on('error', () => undefined);
   await once(talk, 'data');
   talk.cancel();
-  t.true(await eventually('the end', () => over));
+  t.true(await until('the end', () => over));
 });
 
 test('a lost connection fails the requests and aborts the signal', async (t) => {
@@ -186,7 +187,7 @@ test('a lost connection fails the requests and aborts the signal', async (t) => 
   await once(talk, 'data');
   const { signal } = call();
   session().destroy();
-  await eventually('the end of the requests', () => codes.length > 0);
+  await until('the end of the requests', () => codes.length > 0);
   t.deepEqual([codes, signal.aborted], [['cancelled'], true]);
 });
 

@@ -4,7 +4,8 @@ import test from 'ava';
 import { canRaiseResetLimit } from '../../../../cluster/api/limits.js';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { leaseMethods } from '../../../../cluster/wire/services.js';
-import { eventually, recordingLogger } from '../../../support/eventually.js';
+import { recordingLogger } from '../../../support/recording-logger.js';
+import { until } from '../../../support/wait.js';
 import { connectTo, putCall } from '../flow/calls.js';
 import { startFront } from '../http/front.js';
 import { ask, framed, statusText } from '../raw-calls.js';
@@ -54,6 +55,6 @@ test('a connection that ends with an HTTP/2 error is logged', async (t) => {
   const session = connectTo(t, await startFront(t, { logger }));
   await once(session, 'remoteSettings');
   session.goaway(constants.NGHTTP2_PROTOCOL_ERROR);
-  await eventually('the warning', () => logger.warnings().length > 0);
+  await until('the warning', () => logger.warnings().length > 0);
   t.regex(logger.warnings().join(), /^closed a connection: .*error code 1/);
 });

@@ -4,7 +4,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import test from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { healthMethods, kvMethods } from '../../../../cluster/wire/services.js';
-import { eventually } from '../../../support/eventually.js';
+import { until } from '../../../support/wait.js';
 import { startMember } from '../member.js';
 import { ask, framed, openSession, type RawCall, statusText } from '../raw-calls.js';
 
@@ -132,7 +132,7 @@ test('calls that a client has reset do not affect other calls on its connection'
     stream.on('error', () => undefined);
     stream.end(frame);
   }
-  await eventually('all being at work', () => begun === 50);
+  await until('all being at work', () => begun === 50);
   const unfinished = session.request({ ':method': 'POST', ':path': put, 'content-type': 'application/grpc' });
   unfinished.on('error', () => undefined).write(frame.subarray(0, 7));
   const reset = ask(session, { path: put, chunks: [frame] });

@@ -4,8 +4,8 @@ import type { AddressInfo, Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { TerminationDetector } from '../../../../cluster/api/grpc/termination.js';
 import { testAuthority } from '../../../support/certificates.js';
-import { eventually } from '../../../support/eventually.js';
 import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.js';
+import { until } from '../../../support/wait.js';
 
 const settingsAck = frame('settings', 1, 0, Buffer.of());
 
@@ -37,7 +37,7 @@ async function connect(t: ExecutionContext): Promise<Connected> {
 
 async function checkRepeatedly(detector: TerminationDetector): Promise<boolean> {
   const results: boolean[] = [];
-  await eventually('all checks', () => results.push(detector.check()) === 50);
+  await until('all checks', () => results.push(detector.check()) === 50);
   return results.includes(true);
 }
 
@@ -45,14 +45,14 @@ test('a session that nghttp2 has terminated is detected', async (t) => {
   const { client, session, detector } = await connect(t);
   client.write(frame('settings', 0, 0, Buffer.alloc(600)));
   // Later versions of Node may close the session themselves.
-  t.true(await eventually('the detection', () => detector.check() || session.destroyed));
+  t.true(await until('the detection', () => detector.check() || session.destroyed));
 });
 
 test('so is one that is terminated before it has acknowledged a probe', async (t) => {
   const { client, session, detector } = await connect(t);
   t.false(await checkRepeatedly(detector));
   client.write(frame('settings', 0, 0, Buffer.alloc(600)));
-  t.true(await eventually('the detection', () => detector.check() || session.destroyed));
+  t.true(await until('the detection', () => detector.check() || session.destroyed));
 });
 
 test('an idle session is probed once, and may take any time to acknowledge', async (t) => {

@@ -9,7 +9,8 @@ import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/htt
 import { Listener } from '../../../../cluster/listener/listener.js';
 import { type Logger, silentLogger } from '../../../../cluster/logger.js';
 import { TlsMaterial } from '../../../../cluster/tls/material.js';
-import { type TestAuthority, temporaryFolder } from '../../../support/certificates.js';
+import type { TestAuthority } from '../../../support/certificates.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { startMember, type TestMember } from '../member.js';
 
 export interface TestFront extends TestMember {
@@ -37,7 +38,7 @@ export interface FrontOptions {
 
 async function tlsOf(t: ExecutionContext, authority: TestAuthority | undefined) {
   if (authority === undefined) return {};
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const files = { ca: join(folder, 'ca.crt'), cert: join(folder, 'server.crt'), key: join(folder, 'server.key') };
   const { ca, cert, key } = await authority.server();
   await Promise.all([writeFile(files.ca, ca), writeFile(files.cert, cert), writeFile(files.key, key)]);

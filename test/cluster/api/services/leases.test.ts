@@ -4,9 +4,10 @@ import { leaseId, noMember, revision } from '../../../../cluster/numbers.js';
 import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { authMethods, kvMethods, leaseMethods } from '../../../../cluster/wire/services.js';
+import { bytes } from '../../../support/bytes.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { eventually } from '../../../support/eventually.js';
 import { judge } from '../../../support/required-tools.js';
+import { until } from '../../../support/wait.js';
 import * as op from '../../auth/operations.js';
 import { ended, GrpcJs, verdict } from '../grpc-js.js';
 import { startMember } from '../member.js';
@@ -14,8 +15,6 @@ import { startMember } from '../member.js';
 // conformance: Lease.LeaseGrant{*} Lease.LeaseRevoke{*} Lease.LeaseTimeToLive{*} Lease.LeaseLeases Lease.LeaseKeepAlive{*}
 
 const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = leaseMethods;
-const bytes = (text: string): Buffer => Buffer.from(text);
-
 type KeepAlive = etcdserverpb.LeaseKeepAliveResponse;
 
 /** The answers of a stream to keep-alives of these leases, and how it ended. */
@@ -109,7 +108,7 @@ test('a lease expires by itself, and its keys are deleted', async (t) => {
   await calls.ask(leaseGrant, { ID: 7, TTL: 60 });
   await put(calls, 'a', 7);
   member.leaseTime.skippedMs += 60_000;
-  await eventually('the end of the lease', () => member.state.leases.get(leaseId(7n)) === undefined);
+  await until('the end of the lease', () => member.state.leases.get(leaseId(7n)) === undefined);
   t.is(await left(calls, 7), '-1 of 0 at 3: ');
   t.is(member.kv.revision, revision(3));
 });
@@ -129,7 +128,7 @@ test('a lease that is kept alive does not expire, and renewals do not change the
   }
   call.end();
   t.is(await end, 'OK');
-  await eventually('the end of the other', () => member.state.leases.get(leaseId(8n)) === undefined);
+  await until('the end of the other', () => member.state.leases.get(leaseId(8n)) === undefined);
   t.is(await list(calls), '7');
 });
 

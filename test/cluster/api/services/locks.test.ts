@@ -3,6 +3,7 @@ import Long from 'long';
 import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { v3electionpb } from '../../../../cluster/wire/generated/messages.js';
 import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.js';
+import { bytes } from '../../../support/bytes.js';
 import { startEtcd } from '../../../support/etcd.js';
 import { judge } from '../../../support/required-tools.js';
 import { ended, GrpcJs, verdict } from '../grpc-js.js';
@@ -13,7 +14,6 @@ import { startMember } from '../member.js';
 
 const { lock, unlock } = lockMethods;
 const { campaign, proclaim, leader, observe, resign } = electionMethods;
-const bytes = (text: string): Buffer => Buffer.from(text);
 const text = (field: Uint8Array | null | undefined): string => Buffer.from(field ?? []).toString();
 
 const lease = (calls: GrpcJs, ID: number) => calls.ask(leaseMethods.leaseGrant, { ID, TTL: 600 });

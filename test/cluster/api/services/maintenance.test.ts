@@ -4,7 +4,7 @@ import { systemClock } from '../../../../cluster/clock.js';
 import { Compactor } from '../../../../cluster/member/compactor.js';
 import { formatHexId, memberId, noMember } from '../../../../cluster/numbers.js';
 import { kvMethods, maintenanceMethods } from '../../../../cluster/wire/services.js';
-import { until } from '../../../support/until.js';
+import { until } from '../../../support/wait.js';
 import { addPasswordless, addRole, enable, grant } from '../../auth/operations.js';
 import { startMember, type TestMember } from '../member.js';
 import { ask, framed, openSession, statusText } from '../raw-calls.js';

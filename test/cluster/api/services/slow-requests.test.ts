@@ -1,6 +1,6 @@
 import test from 'ava';
 import { SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
-import { recordingLogger } from '../../../support/eventually.js';
+import { recordingLogger } from '../../../support/recording-logger.js';
 
 const limits = { readMs: 100, requestMs: 300 };
 

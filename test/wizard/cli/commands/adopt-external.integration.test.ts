@@ -1,23 +1,22 @@
 // Members that another tool runs. test/servers/kubeadm.long.test.ts has the real kubeadm.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../support/certificates.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { opensslFiles } from '../../../support/hand-made-etcd.js';
-import { until } from '../../../support/until.js';
-import { judge } from '../../../support/required-tools.js';
 import { freePorts } from '../../../support/ports.js';
+import { execute } from '../../../support/programs.js';
+import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { until } from '../../../support/wait.js';
 import { ageWithOpenssl, checkExpiryCase, siteAt } from '../../certificates/expiry-cases.js';
 import { kubeadmManifest } from '../../operations/restore/kubeadm-manifest.js';
-import { runHere } from '../../../support/quorate.js';
 
-const execute = promisify(execFile);
 const judges = judge('etcd', 'etcdctl', 'openssl');
 const ownNames = 'DNS:node1,DNS:localhost,IP:127.0.0.1';
 
@@ -25,7 +24,7 @@ const freeUrls = async (): Promise<string[]> => (await freePorts(2)).map((port) 
 
 /** One etcd with kubeadm's layout. @param isK3s peers have a CA of their own, and the member's certificate has k3s's name */
 async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames) {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [pki, peerCa] = [join(folder, 'pki/etcd'), join(folder, 'peer-ca')];
   await Promise.all([pki, peerCa, join(folder, 'manifests')].map((each) => mkdir(each, { recursive: true })));
   await writeFile(join(folder, 'manifests/etcd.yaml'), '');

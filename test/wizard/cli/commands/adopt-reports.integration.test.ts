@@ -1,21 +1,21 @@
 // What status and the expiry check say about an adopted member and its clients.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../support/certificates.js';
-import { judge } from '../../../support/required-tools.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { OpensslCa } from '../../../support/openssl-ca.js';
 import { freePorts } from '../../../support/ports.js';
+import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 const { test } = judge('etcd', 'etcdctl', 'openssl');
 
 /** Adopts one member at 127.0.0.2 without the CA's key. Its client patroni has three days left. */
 async function adoptMember(t: ExecutionContext, advertised: string) {
-  const home = await temporaryFolder(t);
+  const home = temporaryFolder(t);
   const ca = new OpensslCa(join(home, 'certs'));
   ca.issue('server', { names: 'IP:127.0.0.2' });
   ca.issue('admin');
@@ -32,7 +32,7 @@ async function adoptMember(t: ExecutionContext, advertised: string) {
     await ended;
   });
   const connection = ['--endpoints', endpoint, ...ca.options('admin')];
-  await promisify(execFile)('etcdctl', [...connection, '--command-timeout=60s', 'put', '/a', 'b']);
+  await execute('etcdctl', [...connection, '--command-timeout=60s', 'put', '/a', 'b']);
   async function run(...words: readonly string[]) {
     const { code, stdout, stderr } = await runHere([...words, '--dir', join(home, 'dir')]);
     return { code, output: stdout + stderr };

@@ -1,23 +1,22 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../support/certificates.js';
-import { judge } from '../../../support/required-tools.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { OpensslCa } from '../../../support/openssl-ca.js';
 import { freePorts } from '../../../support/ports.js';
-import { inKit, shell } from '../../../support/shell.js';
+import { execute } from '../../../support/programs.js';
 import { main, runHere, runHint } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { inKit, shell } from '../../../support/shell.js';
 import { answer, choose, openPane } from '../../../support/tmux.js';
 
-const execute = promisify(execFile);
 const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'tmux', 'curl');
 
 /** One member that advertises 0.0.0.0 and the default peer URL. Its client patroni has three days left. */
 async function startTutorialEtcd(t: ExecutionContext) {
-  const home = await temporaryFolder(t);
+  const home = temporaryFolder(t);
   const ca = new OpensslCa(join(home, 'certs'));
   ca.issue('server', { names: 'IP:127.0.0.1' });
   ca.issue('patroni', { days: 3 });

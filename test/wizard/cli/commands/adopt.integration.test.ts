@@ -1,16 +1,14 @@
-import { execFile } from 'node:child_process';
 import { chmod, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { temporaryFolder } from '../../../support/certificates.js';
 import { startEtcd } from '../../../support/etcd.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
-import { judge } from '../../../support/required-tools.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
-const execute = promisify(execFile);
 const judges = judge('etcd', 'etcdctl', 'openssl');
 
 judges.test(
@@ -92,7 +90,7 @@ judges.test('adopt reports the security problems of an etcd', async (t) => {
 
 judges.test('an etcd without TLS is not adopted, and an existing plan is kept', async (t) => {
   const { endpoint } = await startEtcd(t);
-  const dir = join(await temporaryFolder(t), 'dir');
+  const dir = join(temporaryFolder(t), 'dir');
   const refused = await runHere(['adopt', '--endpoints', endpoint, '--dir', dir]);
   t.is(refused.code, 1);
   t.regex(
@@ -110,7 +108,7 @@ judges.test('a member of the included store is adopted as well', async (t) => {
   const kit = ['ca.crt', 'root.crt', 'root.key'].map((name) => cluster.at(`users/root/${name}`));
   const [ca = '', certificate = '', key = ''] = kit;
   const endpoint = `https://127.0.0.1:${cluster.members[0]?.clientPort}`;
-  const dir = join(await temporaryFolder(t), 'dir');
+  const dir = join(temporaryFolder(t), 'dir');
   const tls = ['--cacert', ca, '--cert', certificate, '--key', key];
   const { code, stderr } = await runHere(['adopt', '--endpoints', endpoint, ...tls, '--dir', dir]);
   t.is(code, 0, stderr);

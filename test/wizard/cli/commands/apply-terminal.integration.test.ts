@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { judge } from '../../../support/required-tools.js';
-import { etcdctlOf } from '../../operations/members/etcdctl.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { main, runHint } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 import { choose, openPane } from '../../../support/tmux.js';
+import { etcdctlOf } from '../../operations/members/etcdctl.js';
 
 judge('tmux', 'etcdctl').test(
   'at a terminal, apply lists the changes, and makes all, only the files, or none',

@@ -1,20 +1,19 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { version } from '../../../../wizard/version.js';
-import { judge } from '../../../support/required-tools.js';
-import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
-import { shell } from '../../../support/shell.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
+import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
+import { execute } from '../../../support/programs.js';
 import { main, quorate, runHere, start } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { shell } from '../../../support/shell.js';
 
 const systemdPlan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }
@@ -216,7 +215,7 @@ withMountNamespace().test('apply reports a full disk, and finishes once there is
       "$1" "$2" apply --dir "$0"; echo "then: $?"
       "$1" "$2" plan --dir "$0"; echo "left: $?"`;
   const args = ['sh', '-c', script, temporaryFolder(t), process.execPath, main, systemdPlan];
-  const { stdout, stderr } = await promisify(execFile)('unshare', [...mountNamespace, ...args]);
+  const { stdout, stderr } = await execute('unshare', [...mountNamespace, ...args]);
   t.is(stdout, 'full: 1\nthen: 0\nleft: 0\n');
   t.regex(stderr, /^error: .*no space left on the device\nhint: free some space/);
 });

@@ -2,8 +2,9 @@ import { writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { readLogTail } from '../../../../wizard/runtime/local/member-log.js';
+import { appliedCluster, isAlive } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
-import { appliedCluster, eventually, isAlive } from '../../../support/local-cluster.js';
+import { eventually } from '../../../support/wait.js';
 
 test('commands exit with 130 on Ctrl-C, and finish when repeated', async (t) => {
   t.timeout(180_000);

@@ -7,8 +7,8 @@ import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { parse } from 'yaml';
-import { codeBlocks } from '../../../support/markdown.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
+import { codeBlocks } from '../../../support/markdown.js';
 import { runHere } from '../../../support/quorate.js';
 
 const init = ['init', '127.0.0.91', '--files-only'];

@@ -4,9 +4,10 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { keysWithPrefix, revision } from '#cluster';
 import { engineNames } from '../../../../wizard/plan/values.js';
-import { judge } from '../../../support/required-tools.js';
-import { appliedCluster, eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 
 const judges = judge('etcd', 'etcdctl');
 

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judge } from '../../../support/required-tools.js';
 import { authority, ec, workshop } from '../../../pki/workshop.js';
 import { quorate, runHere, start } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 const openssl = judge('openssl');
 const plan = `version: 1

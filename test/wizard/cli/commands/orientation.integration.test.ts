@@ -4,8 +4,8 @@ import test from 'ava';
 import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { parseOnly } from '../suggestions/parse.js';
 import { runHere, runHint } from '../../../support/quorate.js';
+import { parseOnly } from '../suggestions/parse.js';
 
 test('the help fits on a screen, names every command, and has valid examples', async (t) => {
   const { code, stdout } = await runHere(['--help']);

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate, runHere, start } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
 const terminal = judge('tmux');

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan, localPorts, type Plan } from '../../../../wizard/plan/plan.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 import { film, withoutChances } from '../../../support/screens.js';
 import { answer, choose, openPane } from '../../../support/tmux.js';
 

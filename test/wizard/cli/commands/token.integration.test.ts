@@ -1,10 +1,10 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImplementationFn } from 'ava';
-import { judge, unavailable } from '../../../support/required-tools.js';
 import { canSpeak, makeToken, softhsm } from '../../../pki/softhsm.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate } from '../../../support/quorate.js';
+import { judge, unavailable } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
 const terminal = judge('tmux', 'softhsm2-util');

@@ -5,9 +5,9 @@ import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { isKnown, splitLine } from '../../../../wizard/cli/suggestions/line.js';
 import { nouns } from '../../../../wizard/cli/suggestions/synonyms.js';
 import { translate } from '../../../../wizard/cli/suggestions/translate.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
 const translated = (typed: string) => translate(splitLine(typed.split(' ')));

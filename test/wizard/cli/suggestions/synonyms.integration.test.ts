@@ -4,9 +4,9 @@ import { adviceTable } from '../../../../wizard/cli/suggestions/advice.js';
 import { findCommand, flagsOf, isKnown, splitLine } from '../../../../wizard/cli/suggestions/line.js';
 import { nouns, options, phrases, verbs } from '../../../../wizard/cli/suggestions/synonyms.js';
 import { translate, translateWords } from '../../../../wizard/cli/suggestions/translate.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
 import { parseOnly } from './parse.js';
 
 function translated(typed: string): string {

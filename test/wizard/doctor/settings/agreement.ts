@@ -1,19 +1,17 @@
-import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import pLimit from 'p-limit';
 import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.js';
 import { installedEtcdVersion } from '../../../../wizard/engine/etcd.js';
-import { judge } from '../../../support/required-tools.js';
 import { authority, workshop } from '../../../pki/workshop.js';
+import { execute } from '../../../support/programs.js';
+import { judge } from '../../../support/required-tools.js';
 import { writeFiles } from './examine.js';
 import { generate } from './generate.js';
 import type { Observed } from './probe.js';
 
-const execute = promisify(execFile);
 const probe = fileURLToPath(new URL('probe.js', import.meta.url));
 
 export const withEtcd = judge('etcd', 'openssl', 'unshare', 'ip');

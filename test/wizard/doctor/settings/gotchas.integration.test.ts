@@ -5,8 +5,8 @@ import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { explainFinding } from '../../../../wizard/doctor/finding.js';
 import type { EtcdVersion } from '../../../../wizard/engine/etcd-flags.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
+import { judge } from '../../../support/required-tools.js';
 import { examine } from './examine.js';
 
 // What people do wrong with etcd and its certificates, each made with openssl and a line of settings, and found on a machine that has

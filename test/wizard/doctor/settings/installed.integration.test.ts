@@ -1,11 +1,11 @@
 // Units that are installed on this machine, where the verdict also depends on its programs, folders and addresses.
 
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { judge, unavailable } from '../../../support/required-tools.js';
+import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
+import { judge, unavailable } from '../../../support/required-tools.js';
 import { writeFiles } from './examine.js';
 
 const asRoot = process.geteuid?.() === 0 ? judge('unshare', 'ip', 'getent') : unavailable('changing owners needs root');
@@ -44,7 +44,7 @@ function install(t: ExecutionContext, given: Case): () => Promise<Refusal[]> {
     "$@" doctor --json /etc/systemd/system/a.service || true`;
   const args = ['--mount', '--net', 'sh', '-ec', script, 'sh', process.execPath, main];
   return async () => {
-    const { stdout } = await promisify(execFile)('unshare', args, { cwd });
+    const { stdout } = await execute('unshare', args, { cwd });
     const { found }: { found: Refusal[] } = JSON.parse(stdout);
     return found.filter(({ code }) => code.endsWith('-refused'));
   };

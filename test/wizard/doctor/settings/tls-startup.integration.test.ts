@@ -1,14 +1,12 @@
 // TLS settings that are well formed, but with which etcd exits.
 
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { temporaryFolder } from '../../../support/folders.js';
+import { execute } from '../../../support/programs.js';
 import { withEtcd } from './agreement.js';
 import { examine } from './examine.js';
 import type { Observed } from './probe.js';
 
-const execute = promisify(execFile);
 const probe = fileURLToPath(new URL('probe.js', import.meta.url));
 
 for (const [scheme, curve, cipher, starts] of [

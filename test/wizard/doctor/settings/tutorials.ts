@@ -6,10 +6,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { temporaryFolder } from '../../../support/certificates.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { freePorts } from '../../../support/ports.js';
-import { shell } from '../../../support/shell.js';
 import { runHere } from '../../../support/quorate.js';
+import { shell } from '../../../support/shell.js';
 
 const newKey = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
 const cfsslRequest = (name: string): string => `echo '{"CN":"${name}","key":{"algo":"ecdsa","size":256}}'`;
@@ -71,7 +71,7 @@ async function works(folder: string, etcd: string, etcdctl: string): Promise<boo
 
 export async function compareWithPrograms(t: ExecutionContext, variation: Variation): Promise<void> {
   const { tool = 'openssl', change: [from, to] = ['', ''], step = '', cause } = variation;
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [port, peerPort] = await freePorts(2);
   const vary = (text: string): string =>
     text.replace(from, to).replaceAll('PORT', String(port)).replaceAll('PEER', String(peerPort));

@@ -1,12 +1,12 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../support/certificates.js';
-import { judge } from '../../../support/required-tools.js';
 import { startHandMade } from '../../../lifecycle/adopted/hand-made.js';
 import type { Setup } from '../../../lifecycle/adopted/setup.js';
-import { inKit } from '../../../support/shell.js';
+import { kitWrites } from '../../../support/etcdctl.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 export const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 
@@ -14,7 +14,7 @@ export const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {
   t.timeout(240_000);
   const cluster = await startHandMade(t, setup);
-  const home = await temporaryFolder(t);
+  const home = temporaryFolder(t);
   const dir = join(home, 'dir');
   const attempt = async (code: number, words: readonly string[], environment: NodeJS.ProcessEnv = {}) => {
     const ended = await runHere([...words, '--dir', dir], 0, environment);
@@ -41,12 +41,11 @@ export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {
     },
     /** Copies a kit out of DIR. @returns whether it can then write this key with etcdctl */
     async handOut(user: string, key: string): Promise<() => Promise<boolean>> {
-      const folder = await temporaryFolder(t);
+      const folder = temporaryFolder(t);
       await cp(join(dir, 'users', user), folder, { recursive: true });
       const settings = join(folder, `${user}.env`);
       await writeFile(settings, (await readFile(settings, 'utf8')).replaceAll(join(dir, 'users', user), folder));
-      const put = `etcdctl --dial-timeout=2s --command-timeout=2s put ${key} 1`;
-      return async () => (await inKit(folder, user, put)).stdout === 'OK\n';
+      return () => kitWrites(folder, user, key, 2);
     },
   };
 }

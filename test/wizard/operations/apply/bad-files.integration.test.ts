@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test from 'ava';
-import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
 import { keysBelow } from '../../../support/folders.js';
-import { main } from '../../../support/quorate.js';
 import { appliedCluster, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
+import { main } from '../../../support/quorate.js';
 
 const memberFile = (name: string): string => `members/m1/etc/quorate/${name}`;
 

@@ -3,12 +3,12 @@ import test from 'ava';
 import type { EtcdClient } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../../../wizard/access/bootstrap.js';
 import { verifyAccess } from '../../../../wizard/access/verify.js';
+import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { checkApiServerUser } from '../../../../wizard/operations/apply/scoped/bootstrap.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { connectAsRoot } from '../../../../wizard/client/client.js';
-import { judge } from '../../../support/required-tools.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 judge('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { judge } from '../../../support/required-tools.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 judge('etcd').test('apply refuses a setting that the installed etcd lacks, and up starts with a warning', async (t) => {
   const { at, run, writePlan } = await appliedCluster(t, { engine: 'etcd' });

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import test from 'ava';
 import type { DoctorFinding } from '../../../../wizard/doctor/finding.js';
-import { freePorts } from '../../../support/ports.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
+import { freePorts } from '../../../support/ports.js';
 
 test('edits that are not applied yet are described once, and not as faults', async (t) => {
   t.timeout(180_000);

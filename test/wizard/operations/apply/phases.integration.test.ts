@@ -6,9 +6,10 @@ import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operati
 import { noPassphrases } from '../../../../wizard/workspace/authority.js';
 import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { reopenWorkspace } from '../../../../wizard/workspace.js';
+import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 import { etcdctlOf } from '../members/etcdctl.js';
-import { eventually, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 
 const withEtcdctl = judge('etcdctl');
 

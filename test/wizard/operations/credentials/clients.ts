@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
-import type { Kit } from '../../portal/kits.js';
 import { etcdctlAs } from '../../../support/filled-clusters.js';
-import { eventually, type TestCluster } from '../../../support/local-cluster.js';
+import type { TestCluster } from '../../../support/local-cluster.js';
+import { eventually } from '../../../support/wait.js';
+import type { Kit } from '../../portal/kits.js';
 
 /** Whether something gives access now. */
 export type Probe = () => Promise<boolean>;

@@ -2,12 +2,12 @@
 
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { judge } from '../../../support/required-tools.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
 import { main } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { portalHere } from '../../portal/here.js';
 import { done } from '../../portal/kits.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
 import { TestClients } from './clients.js';
 import { checkCell, startTimeErrorMs } from './table.js';
 

@@ -5,8 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
 import type { Credential } from '../../../../wizard/operations/credentials/list.js';
 import { withoutUser } from '../../../../wizard/plan/edit-text.js';
+import { eventually } from '../../../support/wait.js';
 import { done, fileOf, type Kit } from '../../portal/kits.js';
-import { eventually } from '../../../support/local-cluster.js';
 import { type Holder, holders, type Setting } from './holders.js';
 
 export type HolderKind = keyof typeof holders;

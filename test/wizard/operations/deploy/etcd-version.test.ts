@@ -3,15 +3,15 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
 import * as z from 'zod';
-import { planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
 import { defaultEtcdVersion } from '../../../../wizard/engine/etcd-versions.js';
+import { planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
 import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
 import type { HostFacts } from '../../../../wizard/runtime/hosts/facts.js';
 import type { HostContext } from '../../../../wizard/runtime/hosts/host.js';
 import { createReleaseResolver } from '../../../../wizard/runtime/hosts/inspection.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { StateSection } from '../../../../wizard/workspace/state.js';
-import { temporaryFolder } from '../../../support/certificates.js';
+import { temporaryFolder } from '../../../support/folders.js';
 
 const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd' } };
 const emptyHost: Partial<HostFacts> = { architecture: 'x86_64', data: [] };
@@ -20,7 +20,7 @@ const downloads = test.macro(async (t, hosts: object, version: string) => {
   const mirror = createServer((_, response) => response.writeHead(404).end());
   await once(mirror.listen(0, '127.0.0.1'), 'listening');
   t.teardown(() => mirror.close().closeAllConnections());
-  const dir = await temporaryFolder(t);
+  const dir = temporaryFolder(t);
   process.env.QUORATE_ETCD_MIRROR = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
   process.env.XDG_CACHE_HOME = dir;
   await new StateSection('hosts', z.unknown()).write(dir, hosts);

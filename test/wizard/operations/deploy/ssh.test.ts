@@ -10,14 +10,14 @@ import { HostConnection } from '../../../../wizard/runtime/ssh/connection.js';
 import { sshArguments } from '../../../../wizard/runtime/ssh/ssh.js';
 import { withSshPool } from '../../../../wizard/runtime/ssh/ssh-pool.js';
 import { localChannel } from '../../../../wizard/runtime/ssh/this-machine.js';
-import { temporaryFolder } from '../../../support/certificates.js';
+import { temporaryFolder } from '../../../support/folders.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'included', run: 'systemd' }, members: [member] };
 
 /** Connects to the members' hosts with an `ssh` that runs this script; $calls has a line for each call so far. */
 async function connect(t: ExecutionContext, members: readonly Member[], script: string) {
-  const dir = await temporaryFolder(t);
+  const dir = temporaryFolder(t);
   const calls = join(dir, 'calls');
   writeFileSync(join(dir, 'ssh'), `#!/bin/sh\ncalls='${calls}'\necho >>"$calls"\n${script}\necho quorate:\necho 0\n`);
   chmodSync(join(dir, 'ssh'), 0o755);
@@ -61,7 +61,7 @@ test('a member with local: true is reached over SSH from any other machine', (t)
 
 test('a script reaches its shell through a sudo that reads past the password', async (t) => {
   // Imitates sudo-rs 0.2.5, for a user who is not root.
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   writeFileSync(join(folder, 'id'), '#!/bin/sh\necho 1000\n', { mode: 0o755 });
   const sudo =
     '[ "$1" = -S ] || { echo a password is required >&2; exit 1; }; sleep 0.2; dd bs=8k count=1 >/dev/null 2>&1; shift 4; exec "$@"';

@@ -1,18 +1,17 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { alertRules } from '#templates';
-import { judge } from '../../../support/required-tools.js';
-import { freePorts } from '../../../support/ports.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, eventually, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { appliedCluster, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { freePorts } from '../../../support/ports.js';
+import { execute as run } from '../../../support/programs.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 
 judge('promtool').test('for members on hosts, Prometheus gets their addresses and a certificate', async (t) => {
   const cluster = await plannedCluster(t);

@@ -2,11 +2,12 @@
 
 import { chmodSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { freePorts } from '../../../support/ports.js';
-import { applyLongAgo, daysAgo, fileCase, siteAt } from '../../certificates/expiry-cases.js';
+import { daysAgo } from '../../../support/dates.js';
 import { etcdctlAs, succeed } from '../../../support/filled-clusters.js';
 import { plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { freePorts } from '../../../support/ports.js';
 import { readState, writeState } from '../../../support/state.js';
+import { applyLongAgo, fileCase, siteAt } from '../../certificates/expiry-cases.js';
 import { checkReports, type ExpectedProblem } from './reports.js';
 
 interface ProblemCase extends ExpectedProblem {

@@ -3,9 +3,10 @@ import test from 'ava';
 import { findDisagreement, type MemberView } from '../../../../wizard/operations/health/agreement.js';
 import type { StatusReport } from '../../../../wizard/operations/health/report.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
-import { judge } from '../../../support/required-tools.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
 import { start } from '../../../support/quorate.js';
-import { appliedCluster, eventually } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 import { checkProblemCases } from './problem-cases.js';
 import { checkReports, planOf } from './reports.js';
 

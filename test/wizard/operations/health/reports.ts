@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { problemLines, suggestTasks } from '../../../../wizard/interview/questions/unfinished.js';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
+import { problemLines, suggestTasks } from '../../../../wizard/interview/questions/unfinished.js';
 import type { Health } from '../../../../wizard/operations/health/health.js';
 import { observeHealth } from '../../../../wizard/operations/health/observe.js';
 import { findProblems } from '../../../../wizard/operations/health/problems.js';

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../../support/required-tools.js';
-import { freePort } from '../../../support/ports.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { judge } from '../../../support/required-tools.js';
 import { etcdctlOf } from './etcdctl.js';
 
 const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {

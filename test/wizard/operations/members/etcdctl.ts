@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { TestCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
 
 /** Runs etcdctl as root at the member with this client port. */
 export function etcdctlOf(cluster: TestCluster) {
@@ -8,6 +7,6 @@ export function etcdctlOf(cluster: TestCluster) {
   const tls = [`--cacert=${kit('ca.crt')}`, `--cert=${kit('root.crt')}`, `--key=${kit('root.key')}`];
   return async (port: number | undefined, ...words: string[]): Promise<string> => {
     const args = [`--endpoints=https://127.0.0.1:${port}`, ...tls, '--command-timeout=20s', ...words];
-    return (await promisify(execFile)('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
+    return (await execute('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
   };
 }

@@ -4,10 +4,11 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { memberFolder } from '../../../../wizard/workspace/layout.js';
-import { judge } from '../../../support/required-tools.js';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
-import { appliedCluster, eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 import { etcdctlOf } from './etcdctl.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {

@@ -1,19 +1,18 @@
 // test/servers/peer-network.long.test.ts has separate networks and a firewall.
 
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.js';
 import { type Member, peerListenAddress, uncertifiedAddresses } from '../../../../wizard/plan/plan.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
+import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
-const shell = async (line: string): Promise<string> => (await promisify(execFile)('sh', ['-c', line])).stdout;
+const shell = async (line: string): Promise<string> => (await execute('sh', ['-c', line])).stdout;
 
 const planWith = (run: string, ...members: readonly object[]) =>
   parsePlan(

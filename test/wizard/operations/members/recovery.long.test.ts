@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import which from 'which';
-import { temporaryFolder } from '../../../support/certificates.js';
-import { judge } from '../../../support/required-tools.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 async function votersOf(cluster: TestCluster): Promise<string[]> {
   const { stdout } = await cluster.run(['member', 'list', '--json']);
@@ -50,7 +50,7 @@ judge('etcd').test('a stopped cluster replaces a member, and goes on after a maj
 // The database of etcd 3.5.16 keeps a promoted member as a learner.
 judge('etcd-3.5').test('members that joined in one recovery count as voters in the next', async (t) => {
   t.timeout(240_000);
-  const [cluster, bin] = [await appliedCluster(t, { engine: 'etcd', count: 2 }), await temporaryFolder(t)];
+  const [cluster, bin] = [await appliedCluster(t, { engine: 'etcd', count: 2 }), temporaryFolder(t)];
   symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
   const run = (...args: string[]) => cluster.run(args, { PATH: `${bin}:${process.env.PATH}` });
   await run('up', '-d');

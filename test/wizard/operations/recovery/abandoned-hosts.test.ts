@@ -9,9 +9,9 @@ import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
 import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../../wizard/workspace.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
-import { runHere } from '../../../support/quorate.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 /** Replaces the keys of m2 as a recovery does. `before` has the member on its old host, and `after` on another. */
 async function abandonHost(t: ExecutionContext) {

@@ -3,14 +3,14 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
-import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.js';
 import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
+import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.js';
 import { authorityKeyId } from '../../../../wizard/workspace/cluster-authorities.js';
 import { recordRestoredCluster } from '../../../../wizard/workspace/restore-history.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 const start = Date.now() - 30 * dayMs;
 const day = (number: number): Date => new Date(start + number * dayMs);

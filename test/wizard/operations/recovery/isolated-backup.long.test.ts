@@ -2,10 +2,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dayMs } from '#pki';
 import { backUpOnHost, goodBackup } from '../../../../wizard/operations/upkeep/on-host/backup.js';
 import { authorityKeyId } from '../../../../wizard/workspace/cluster-authorities.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { eventually, rootClient } from '../../../support/local-cluster.js';
+import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 
 for (const engine of ['included', 'etcd'] as const)
   judge('etcd').test(`a member without a leader saves its data once, and recover can use it: ${engine}`, async (t) => {

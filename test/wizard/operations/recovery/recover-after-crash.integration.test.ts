@@ -1,10 +1,10 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { engineNames } from '../../../../wizard/plan/values.js';
-import { judge } from '../../../support/required-tools.js';
-import { inKit } from '../../../support/shell.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { inKit } from '../../../support/shell.js';
 
 /** etcd commits its database every 100 ms, but writes the commit index to its log only with the next entry. */
 const storeCommitMs = 500;

@@ -5,11 +5,11 @@ import { createServer } from 'node:net';
 import { memberSchema } from '../../../../wizard/plan/schema.js';
 import { stopMember, stopMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { rebuildStateSection } from '../../../../wizard/workspace/rebuild-record.js';
-import { judge } from '../../../support/required-tools.js';
-import { freePorts } from '../../../support/ports.js';
-import { inKit } from '../../../support/shell.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { freePorts } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { inKit } from '../../../support/shell.js';
 
 const storedValue = async ({ at }: TestCluster, key: string): Promise<string> =>
   (await inKit(at('users/root'), 'root', `etcdctl get --command-timeout=30s --print-value-only ${key}`)).stdout.trim();

@@ -5,10 +5,10 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { dayMs } from '#pki';
-import { judge } from '../../../support/required-tools.js';
-import { inKit } from '../../../support/shell.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { inKit } from '../../../support/shell.js';
 
 for (const engine of ['included', 'etcd'] as const) {
   const check = (engine === 'etcd' ? judge('etcd') : judge()).test;

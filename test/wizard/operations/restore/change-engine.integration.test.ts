@@ -1,7 +1,7 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { EtcdClient } from '#cluster';
-import { judge } from '../../../support/required-tools.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { judge } from '../../../support/required-tools.js';
-import { runHere } from '../../../support/quorate.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { discardData, engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 const judges = judge('etcd', 'etcdctl');
 

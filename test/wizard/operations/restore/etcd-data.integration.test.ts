@@ -6,7 +6,7 @@ import { writeBuckets } from '../../../../cluster/maintenance/maintenance.js';
 import { restoreEtcdSnapshot, summarizeSnapshot } from '../../../../cluster/snapshots.js';
 import { etcdEngine } from '../../../../wizard/engine/etcd.js';
 import { requireReadableData } from '../../../../wizard/engine/restored-data.js';
-import { temporaryFolder } from '../../../support/certificates.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { judge } from '../../../support/required-tools.js';
 import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
 
@@ -46,7 +46,7 @@ judge('etcd', 'etcdctl').test(
 );
 
 test('restored data with the storage version 3.7 is refused for etcd 3.6', async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const [file, dataDir] = [join(folder, 'db'), join(folder, 'data')];
   const handle = await open(file, 'w');
   await writeBuckets(handle, [

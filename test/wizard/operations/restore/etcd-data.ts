@@ -1,21 +1,21 @@
 // Restores for a given release of etcd, compared with that release's own tool.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { summarizeSnapshot } from '../../../../cluster/snapshots.js';
 import { etcdEngine } from '../../../../wizard/engine/etcd.js';
-import { temporaryFolder } from '../../../support/certificates.js';
-import { until } from '../../../support/until.js';
-import { freePorts } from '../../../support/ports.js';
 import { etcdctlWith } from '../../../support/filled-clusters.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { freePorts } from '../../../support/ports.js';
+import { execute } from '../../../support/programs.js';
+import { until } from '../../../support/wait.js';
 
 /** A cluster at new addresses. No member is running, and none has data. */
 export async function etcdCluster(t: ExecutionContext, count: number) {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const urls = (await freePorts(2 * count)).map((port) => `http://127.0.0.1:${port}`);
   const members = urls.slice(0, count).map((url, at) => ({ name: `m${at}`, peerUrls: [url] }));
   const initial = members.map(({ name, peerUrls }) => `${name}=${peerUrls}`).join(',');
@@ -41,7 +41,7 @@ export async function etcdCluster(t: ExecutionContext, count: number) {
       );
     },
     restoreWith: (tool: string, file: string, at: number, data = dataDir(at)) =>
-      promisify(execFile)(tool, ['snapshot', 'restore', file, ...flags(at, data)], { timeout: 60_000 }),
+      execute(tool, ['snapshot', 'restore', file, ...flags(at, data)], { timeout: 60_000 }),
     /** @returns a function that stops the members */
     async start(etcd: string): Promise<() => Promise<void>> {
       const children = members.map((_, at) => {

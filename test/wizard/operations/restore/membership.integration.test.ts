@@ -4,12 +4,12 @@ import test from 'ava';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
-import { releasedMain } from '../../../support/released.js';
-import { judge } from '../../../support/required-tools.js';
+import { discardData, engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { type Ended, quorate } from '../../../support/quorate.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { discardData, engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { releasedMain } from '../../../support/released.js';
+import { judge } from '../../../support/required-tools.js';
 
 const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${await freePort()}`;
 

@@ -1,10 +1,11 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
+import { putOperation } from '#cluster';
 import { readWorkspace, withSession } from '../../../../wizard/library/session.js';
 import { planKeyRestore, restoreKeys } from '../../../../wizard/operations/recovery/missing-keys.js';
-import { judge } from '../../../support/required-tools.js';
-import { appliedCluster, rootClient } from '../../../support/local-cluster.js';
 import { engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { appliedCluster, rootClient } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 judge('etcd', 'etcdctl').test(
   "deleted keys are put back from either engine's snapshot, and nothing else changes",
@@ -91,4 +92,20 @@ test('a listed backup is restored by its name, after mistakes and an interruptio
     (await read()).kvs.map(({ value }) => Buffer.from(value).toString()),
     keys.sort(),
   );
+});
+
+test('existing keys are recognised beyond the first page of 10,000', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  await succeed(t, cluster.run(['up', '--detach']));
+  const client = rootClient(t, cluster);
+  for (let batch = 0; batch < 101; batch += 1) {
+    const success = Array.from({ length: 100 }, (_, number) => putOperation(`/app/${batch}/${number}`, 'v'));
+    await client.txn({ compare: [], success, failure: [] });
+  }
+  const file = cluster.at('../saved.db');
+  await succeed(t, cluster.run(['snapshot', 'save', file]));
+  const { stdout, stderr } = await cluster.run(['snapshot', 'restore', file, '--prefix', '/app/', '--yes', '--json']);
+  t.like(JSON.parse(stdout || '{}'), { restoredKeys: 0, skipped: { existing: 10_100 } }, stderr);
+  t.notRegex(stderr, /created them meanwhile/);
 });

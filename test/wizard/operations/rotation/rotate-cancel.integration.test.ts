@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { CompanyPki } from '../../../support/company-pki.js';
-import { judge } from '../../../support/required-tools.js';
-import { main } from '../../../support/quorate.js';
-import { openPane } from '../../../support/tmux.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
 import { canWrite, certificateAt, copyKit, exits } from '../../../support/kit-copies.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
+import { main } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { openPane } from '../../../support/tmux.js';
 
 const { serial: test } = judge('etcdctl', 'openssl', 'tmux');
 const rotateCa = ['cert', 'rotate-ca'];

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { CompanyPki } from '../../../support/company-pki.js';
-import { judge } from '../../../support/required-tools.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { runningPortal } from '../../portal/portal.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
 import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.js';
+import { plannedCluster } from '../../../support/local-cluster.js';
+import { quorate, runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { runningPortal } from '../../portal/portal.js';
 
 const { serial: test } = judge('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];

@@ -1,13 +1,23 @@
 import { existsSync, readFileSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { releasedMain } from '../../../support/released.js';
-import { judge } from '../../../support/required-tools.js';
+import {
+  canWrite,
+  certificateAt,
+  copyKit,
+  copyOut,
+  exits,
+  type KitCopy,
+  kitIn,
+  listNumberOf,
+} from '../../../support/kit-copies.js';
+import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
 import { main, quorate } from '../../../support/quorate.js';
+import { releasedMain } from '../../../support/released.js';
+import { judge } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
-import { appliedCluster, eventually, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { canWrite, certificateAt, copyKit, copyOut, exits, type KitCopy, kitIn, listNumberOf } from '../../../support/kit-copies.js';
+import { eventually } from '../../../support/wait.js';
 
 const tools = judge('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];

@@ -2,10 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { judge } from '../../../support/required-tools.js';
-import { freePort } from '../../../support/ports.js';
-import { appliedCluster, eventually, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
+import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 
 const tools = judge('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../../support/required-tools.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { runningPortal, type TestPortal } from '../../portal/portal.js';
 import { canWrite, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
+import { quorate, runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { runningPortal, type TestPortal } from '../../portal/portal.js';
 
 const tools = judge('etcd', 'etcdctl');
 const rotateCa = ['cert', 'rotate-ca'];

@@ -4,8 +4,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import test from 'ava';
 import { nextCaName } from '../../../../wizard/certificates/ca.js';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
-import { appliedCluster, eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { eventually } from '../../../support/wait.js';
 
 const read = (cluster: TestCluster, path: string): string => readFileSync(cluster.at(path), 'utf8');
 const issuerOf = (cluster: TestCluster, path: string): string =>

@@ -1,16 +1,16 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { connectAsRoot } from '../../../../wizard/client/client.js';
-import { releasedMain } from '../../../support/released.js';
-import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
+import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { main, quorate } from '../../../support/quorate.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
+import { execute } from '../../../support/programs.js';
+import { main, quorate } from '../../../support/quorate.js';
+import { releasedMain } from '../../../support/released.js';
 
 const keys = 20;
 
@@ -275,7 +275,7 @@ withMountNamespace().test(
       "$1" "$3" check "$0" "$count"; echo "all there: $?"
       "$1" "$2" down --dir "$0" >&2`;
     const args = [...mountNamespace, 'sh', '-c', script, cluster.dir, process.execPath, main, fill];
-    const { stdout, stderr } = await promisify(execFile)('unshare', args);
+    const { stdout, stderr } = await execute('unshare', args);
     t.regex(stdout, /^up: 0\nacknowledged: [1-9]\d*\nagain: 0\nall there: 0\n$/, stderr);
     t.regex(
       readFileSync(cluster.at('run/m1.log'), 'utf8'),

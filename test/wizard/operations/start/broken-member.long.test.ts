@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { judge } from '../../../support/required-tools.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 type EngineName = 'included' | 'etcd';
 

@@ -3,8 +3,8 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/runtime/log-patterns.js';
-import { judge } from '../../../support/required-tools.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 /** The two pages that bbolt validates before it reads the others. */
 const metaBytes = 2 * 4096;

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { findProcessesByEnv } from '../../../../wizard/workspace/process-identity.js';
-import { quorate } from '../../../support/quorate.js';
 import { appliedCluster, isAlive } from '../../../support/local-cluster.js';
+import { quorate } from '../../../support/quorate.js';
 
 const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url).href;
 const maxSideEffects = 12;

@@ -3,8 +3,9 @@ import test from 'ava';
 import { defaultKeyType } from '#pki';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { readProcessEnv } from '../../../../wizard/workspace/process-identity.js';
+import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
-import { appliedCluster, eventually, isAlive, type TestCluster } from '../../../support/local-cluster.js';
+import { eventually } from '../../../support/wait.js';
 
 /** Changes a line of a pid file: 1 is the host, 2 the boot and the tick of the start. */
 function rewritePid({ at }: TestCluster, member: string, line: 1 | 2, change: (text: string) => string): void {

@@ -8,13 +8,13 @@ import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
 import { stableNodePath } from '../../../../wizard/util/macos.js';
 import { portalFiles, portalFolder } from '../../../../wizard/workspace/layout.js';
-import { judge } from '../../../support/required-tools.js';
-import { freePort } from '../../../support/ports.js';
-import { shell } from '../../../support/shell.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { readState } from '../../../support/state.js';
 import { appliedCluster, isAlive, plannedCluster, rootClient } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { quorate, runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { shell } from '../../../support/shell.js';
+import { readState } from '../../../support/state.js';
 
 const imitate = (name: string) => ({ NODE_OPTIONS: `--import ${new URL(`imitations/${name}.js`, import.meta.url)}` });
 

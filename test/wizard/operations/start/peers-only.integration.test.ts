@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import test, { type ExecutionContext } from 'ava';
-import { judge } from '../../../support/required-tools.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
 
 // Whoever gets in at a peer port speaks for a member, and a member's word is that of any user.
 

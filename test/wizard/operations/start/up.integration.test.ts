@@ -7,9 +7,10 @@ import { text } from 'node:stream/consumers';
 import test from 'ava';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { mayBeAlive, processIdentity } from '../../../../wizard/workspace/process-identity.js';
-import { judge } from '../../../support/required-tools.js';
+import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate } from '../../../support/quorate.js';
-import { appliedCluster, eventually, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 

@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.js';
 import { type BackupStamp, nextBackupStamp } from '../../../../wizard/client/backup-stamp.js';
+import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.js';
 import type { PastRestore } from '../../../../wizard/workspace/restore-history.js';
 
 const now = new Date(1000);

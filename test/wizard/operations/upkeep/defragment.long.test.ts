@@ -1,7 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
-import { appliedCluster, eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { eventually } from '../../../support/wait.js';
 
 const megabyte = Buffer.alloc(1024 * 1024, 'x');
 

@@ -3,15 +3,16 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { backupStampKey } from '../../../../wizard/client/backup-stamp.js';
+import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
 import { collectEndpointStatus } from '../../../../wizard/operations/health/collect.js';
 import { readInstallation } from '../../../../wizard/operations/upkeep/on-host/installation.js';
 import { runHostUpkeep } from '../../../../wizard/operations/upkeep/on-host/upkeep.js';
 import type { HostUpkeepSettings } from '../../../../wizard/runtime/host-upkeep.js';
-import { backupStampKey } from '../../../../wizard/client/backup-stamp.js';
-import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { eventually } from '../../../support/wait.js';
 
 const backupsIn = (folder: string): string[] => readdirSync(folder).filter((name) => name.endsWith('.db'));
 

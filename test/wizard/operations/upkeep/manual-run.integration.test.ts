@@ -1,9 +1,9 @@
 import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.js';
 import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
-import { judge } from '../../../support/required-tools.js';
-import { main } from '../../../support/quorate.js';
-import { openPane } from '../../../support/tmux.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { main } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { openPane } from '../../../support/tmux.js';
 
 judge('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
   t.timeout(120_000);

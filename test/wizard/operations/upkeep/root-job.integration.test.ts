@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { templateFile } from '#templates';
 import { checkRootJobDir, checkRootJobInput } from '../../../../wizard/operations/timer/root-job.js';
 import { runReloadCommand, saveReloadCommand } from '../../../../wizard/portal/client/reload.js';
-import { asRoot } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { asRoot } from '../../../support/required-tools.js';
+import { shell } from '../../../support/shell.js';
 
 const { test } = asRoot();
 const nobody = 65_534;

@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import type { ClusterError, Revision } from '#cluster';
 import { openAuthority } from '#pki';
@@ -10,12 +8,12 @@ import { issueAdHocCertificate } from '../../../../wizard/certificates/issue-one
 import { updateCrl } from '../../../../wizard/certificates/revoking.js';
 import { type IssueArguments, parseIssueArguments } from '../../../../wizard/certificates/single-request.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { daysAgo } from '../../../support/dates.js';
+import { appliedCluster, isAlive, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
 import { judge } from '../../../support/required-tools.js';
-import { appliedCluster, eventually, isAlive, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { readState, writeState } from '../../../support/state.js';
-
-const run = promisify(execFile);
-const daysAgo = (days: number): Date => new Date(Date.now() - days * 86_400_000);
+import { eventually } from '../../../support/wait.js';
 
 const textOf = (cluster: TestCluster, path: string): string => readFileSync(cluster.at(path), 'utf8');
 const certificateOf = (cluster: TestCluster, path: string) => new X509Certificate(textOf(cluster, path));
@@ -59,9 +57,9 @@ judge('openssl', 'etcdctl').test('certificates are renewed, a backup is saved, a
   t.true(Date.parse(after.validTo) - Date.parse(before.validTo) > 339 * 86_400_000);
   t.deepEqual([after.subject, after.subjectAltName], [before.subject, before.subjectAltName]);
   t.is(textOf(cluster, 'issued/server/lb.key'), key);
-  await run('openssl', ['verify', '-CAfile', cluster.at('pki/ca.crt'), cluster.at('issued/server/lb.crt')]);
+  await execute('openssl', ['verify', '-CAfile', cluster.at('pki/ca.crt'), cluster.at('issued/server/lb.crt')]);
   const [backup = ''] = readdirSync(cluster.at('backups'));
-  await run('etcdctl', ['snapshot', 'status', cluster.at(`backups/${backup}`)], {
+  await execute('etcdctl', ['snapshot', 'status', cluster.at(`backups/${backup}`)], {
     env: { ...process.env, ETCDCTL_API: '3' },
   });
 
@@ -131,7 +129,7 @@ judge('openssl').test('a revocation list is renewed before it expires, for as lo
   t.is(done.code, 0, done.stderr);
   t.regex(done.stdout, /^renewed the revocation list$/m);
   const copy = cluster.at('members/m1/etc/quorate/ca.crl.der');
-  const { stdout } = await run('openssl', ['crl', '-inform', 'DER', '-in', copy, '-noout', '-nextupdate']);
+  const { stdout } = await execute('openssl', ['crl', '-inform', 'DER', '-in', copy, '-noout', '-nextupdate']);
   t.is(Math.round((Date.parse(stdout.split('=')[1] ?? '') - Date.now()) / 86_400_000), 10);
   t.is((await cluster.run(['upkeep'])).stdout, 'nothing is due\n');
 });

@@ -1,20 +1,17 @@
-import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
 import { dayMs } from '#pki';
 import { upkeepUnits } from '../../../../templates/units.js';
 import { cronLine } from '../../../../wizard/operations/timer/timer.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { quorate } from '../../../support/quorate.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
+import { quorate } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 import { readState } from '../../../support/state.js';
-
-const run = promisify(execFile);
 
 judge('systemd-analyze').test('systemd accepts the units, for any path and interval', async (t) => {
   const folder = temporaryFolder(t);
@@ -29,14 +26,14 @@ judge('systemd-analyze').test('systemd accepts the units, for any path and inter
     });
     writeFileSync(join(folder, 'upkeep.service'), service);
     writeFileSync(join(folder, 'upkeep.timer'), timer);
-    const verified = await run('systemd-analyze', [
+    const verified = await execute('systemd-analyze', [
       'verify',
       join(folder, 'upkeep.service'),
       join(folder, 'upkeep.timer'),
     ]);
     t.is(verified.stderr, '');
     const calendar = /^OnCalendar=(.*)$/m.exec(timer)?.[1] ?? '';
-    const { stdout } = await run(
+    const { stdout } = await execute(
       'systemd-analyze',
       ['calendar', '--iterations=3', '--base-time=2026-06-01 03:30:00 UTC', calendar],
       {
@@ -69,7 +66,7 @@ test('the line for cron runs as it stands in a folder with special characters, a
   const [, command = ''] = /^17 \* \* \* \* (.*)$/.exec(line) ?? [];
   t.notRegex(command, /(?<!\\)%/);
   // No member runs, so there is no backup. cron mails that.
-  const ended = await run('/bin/sh', ['-c', command.replaceAll('\\%', '%')]).catch((error) => error);
+  const ended = await execute('/bin/sh', ['-c', command.replaceAll('\\%', '%')]).catch((error) => error);
   t.is(ended.code, 1);
   t.notRegex(ended.stderr, /passphrase/);
   const { backups, certificates } = readState(cluster.dir, 'upkeep');

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { dayMs } from '#pki';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
-import { judge } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { quorate } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { shell } from '../../../support/shell.js';
 
 const years = 12;
 const noticeDays = 30;

@@ -1,21 +1,20 @@
 // test/servers/admins.long.test.ts has upkeep after another administrator's change.
 
 import assert from 'node:assert';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import { generateIdentity } from 'age-encryption';
 import test from 'ava';
 import { takeLock } from '../../../../wizard/workspace/lock.js';
-import { main } from '../../../support/quorate.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { execute } from '../../../support/programs.js';
+import { main } from '../../../support/quorate.js';
 
 test('without a terminal, upkeep waits for a command that holds DIR, and then reads the plan', async (t) => {
   const { cluster, done } = await prepared(t, {});
   await done('up -d');
   const lock = await takeLock(cluster.dir, { command: 'deploy' });
-  const upkeep = promisify(execFile)(process.execPath, [main, 'upkeep', '--dir', cluster.dir], { timeout: 60_000 });
+  const upkeep = execute(process.execPath, [main, 'upkeep', '--dir', cluster.dir], { timeout: 60_000 });
   assert(upkeep.child.stderr);
   t.regex(String(await once(upkeep.child.stderr, 'data')), /waiting: .*quorate deploy/);
   cluster.writePlan((text) => `${text}upkeep: { backups: { command: 'cat >/dev/null' } }\n`);

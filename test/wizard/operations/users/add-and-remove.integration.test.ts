@@ -1,15 +1,14 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
-import { judge } from '../../../support/required-tools.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, eventually, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-
-const run = promisify(execFile);
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
+import { execute as run } from '../../../support/programs.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 
 /** etcdctl with the kit in this folder. */
 async function etcdctl(cluster: TestCluster, folder: string, user: string, ...words: string[]): Promise<string> {

@@ -1,7 +1,7 @@
-import { judge } from '../../../support/required-tools.js';
-import { done } from '../../portal/kits.js';
 import { etcdctlAs } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { done } from '../../portal/kits.js';
 
 judge('etcdctl').test('access denied advises a prefix only for requests that a prefix would allow', async (t) => {
   const cluster = await appliedCluster(t);

@@ -1,8 +1,8 @@
-import { judge } from '../../../support/required-tools.js';
-import { runHere } from '../../../support/quorate.js';
-import { done } from '../../portal/kits.js';
 import { etcdctlAs } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { done } from '../../portal/kits.js';
 
 judge('etcdctl').test('status says that access is still in effect after its end date, and what ends it', async (t) => {
   const cluster = await appliedCluster(t);

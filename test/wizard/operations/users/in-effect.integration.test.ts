@@ -1,8 +1,8 @@
 import { userInfo } from 'node:os';
-import { judge } from '../../../support/required-tools.js';
-import { done, fails, jsonOf } from '../../portal/kits.js';
 import { discardData, etcdctlAs } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { done, fails, jsonOf } from '../../portal/kits.js';
 
 const { test } = judge('etcdctl');
 

@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
   cpSync,
@@ -13,7 +13,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Encrypter } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
@@ -23,10 +22,11 @@ import { WizardError } from '../../../../wizard/errors/errors.js';
 import { packKit, unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
 import { findKit, installKitKey, type KitFolder } from '../../../../wizard/operations/users/kit-folder.js';
 import { requestAccess } from '../../../../wizard/operations/users/request.js';
-import { judge } from '../../../support/required-tools.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
-import { quorate } from '../../../support/quorate.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
+import { quorate } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 const { signal } = new AbortController();
 
@@ -77,8 +77,7 @@ const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const root = await findKit(cluster.at('users/root'));
   t.deepEqual(await triedWith(root), ['connection ok', 'identity ok', 'allowed ok', 'refused left-out']);
 
-  const etcdctl = (...words: string[]) =>
-    promisify(execFile)('sh', ['-c', `. '${again}/ann.env' && etcdctl "$@"`, 'sh', ...words]);
+  const etcdctl = (...words: string[]) => execute('sh', ['-c', `. '${again}/ann.env' && etcdctl "$@"`, 'sh', ...words]);
   const [, lease = ''] = /lease ([0-9a-f]+) granted/.exec((await etcdctl('lease', 'grant', '600')).stdout) ?? [];
   await etcdctl('put', '/app/mine', '1', `--lease=${lease}`);
   const removed = await cluster.run(['user', 'remove', 'ann', '--yes', '--json']);

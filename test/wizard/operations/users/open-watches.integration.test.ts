@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import type { ExecutionContext } from 'ava';
-import { judge } from '../../../support/required-tools.js';
-import { done } from '../../portal/kits.js';
 import { etcdctlAs, kitFlags } from '../../../support/filled-clusters.js';
-import { appliedCluster, eventually, type TestCluster } from '../../../support/local-cluster.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
+import { done } from '../../portal/kits.js';
 
 /** Starts a watch. @returns a function that writes a value until the watch has received it */
 function watchAs(t: ExecutionContext, cluster: TestCluster, user: string): (value: string) => Promise<true> {

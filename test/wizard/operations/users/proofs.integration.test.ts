@@ -3,8 +3,8 @@ import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { runHere } from '../../../support/quorate.js';
 
 // Whose key it is: compared when access is given, shown again when it is renewed.
 

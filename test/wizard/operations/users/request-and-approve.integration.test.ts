@@ -1,16 +1,15 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import test from 'ava';
-import { judge } from '../../../support/required-tools.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { execute } from '../../../support/programs.js';
+import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 const openssl = judge('openssl');
-const run = promisify(execFile);
 
 const request = async (folder: string, name: string, ...more: readonly string[]) =>
   runHere(['user', 'request', name, '--out', folder, ...more]);
@@ -81,7 +80,8 @@ for (const engine of ['included', 'etcd'] as const) {
       t.is(approved.code, 0, approved.stderr);
       t.regex(approved.stderr, /added user ann\ngranted user ann role writer\n/);
       copyFileSync(join(folder, 'ann.key'), cluster.at('users/ann/ann.key'));
-      const etcdctl = (words: string) => run('sh', ['-c', `. ${cluster.at('users/ann/ann.env')} && etcdctl ${words}`]);
+      const etcdctl = (words: string) =>
+        execute('sh', ['-c', `. ${cluster.at('users/ann/ann.env')} && etcdctl ${words}`]);
       t.is((await etcdctl('put /app/x y')).stdout, 'OK\n');
       await t.throwsAsync(etcdctl('put /other y'), { message: /permission denied/ });
     },

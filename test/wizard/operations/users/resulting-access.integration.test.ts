@@ -3,13 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withUser } from '../../../../wizard/plan/edit-text.js';
-import { judge } from '../../../support/required-tools.js';
-import { freePort } from '../../../support/ports.js';
-import { main, runHere } from '../../../support/quorate.js';
-import { openPane } from '../../../support/tmux.js';
-import { done, fails, jsonOf } from '../../portal/kits.js';
 import { etcdctlAs } from '../../../support/filled-clusters.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { main, runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { openPane } from '../../../support/tmux.js';
+import { done, fails, jsonOf } from '../../portal/kits.js';
 
 judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and proposes their end date", async (t) => {
   t.timeout(180_000);

@@ -1,8 +1,9 @@
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
+import { eventually } from '../../../support/wait.js';
 import { done, fails, jsonOf, snapshotOf } from '../../portal/kits.js';
-import { eventually, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 
 const allows = async ({ at }: TestCluster, user: string, command: string): Promise<boolean> =>
   !(await inKit(at(`users/${user}`), user, `etcdctl --command-timeout 20s --dial-timeout 20s ${command}`)).failed;

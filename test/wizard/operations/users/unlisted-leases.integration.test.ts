@@ -1,7 +1,7 @@
 import { EtcdClient } from '#cluster';
+import { appliedCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
 
 // Cancels every listing of leases in this process, so these tests have a file of their own.
 const { leases } = EtcdClient.prototype;

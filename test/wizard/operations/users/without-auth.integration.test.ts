@@ -2,10 +2,10 @@ import { cpSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
-import { judge } from '../../../support/required-tools.js';
 import { freePort } from '../../../support/ports.js';
-import { shell } from '../../../support/shell.js';
 import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
+import { shell } from '../../../support/shell.js';
 
 judge('etcd', 'etcdctl', 'openssl').test(
   'on an adopted etcd without auth, commands say that roles and revocations have no effect',

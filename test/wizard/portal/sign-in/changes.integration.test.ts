@@ -3,10 +3,11 @@ import { userInfo } from 'node:os';
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
 import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
-import { judge } from '../../../support/required-tools.js';
+import { rootClient } from '../../../support/local-cluster.js';
 import { startProgram } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
-import { eventually, rootClient } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { eventually } from '../../../support/wait.js';
 import {
   done,
   fails,

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { freePort } from '../../../support/ports.js';
 import { temporaryFolder } from '../../../support/folders.js';
+import { freePort } from '../../../support/ports.js';
 import { localCertificate } from '../company-ca.js';
 
 type Fields = Readonly<Record<string, string | undefined>>;

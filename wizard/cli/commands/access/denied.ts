@@ -4,8 +4,8 @@ import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
 /** Locks and elections are transactions. One that only reads is rare. */

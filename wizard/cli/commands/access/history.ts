@@ -4,21 +4,21 @@ import { dayMs } from '#pki';
 import { eventColumns, grantColumns, toCsv } from '../../../access/history/csv.js';
 import type { AccessHistory } from '../../../access/history/events.js';
 import { unknownAuthor } from '../../../access/history/events.js';
+import { describeEvent, describeRanges } from '../../../access/history/format.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
 import { accessLog } from '../../../access/history/log.js';
 import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../access/history/permissions.js';
-import { describeEvent, describeRanges } from '../../../access/history/format.js';
 import { synchronizeHistory } from '../../../access/records/synchronize.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { formatNames } from '../../../operations/credentials/reconcile-report.js';
 import { observeStore } from '../../../operations/credentials/observe.js';
+import { formatNames } from '../../../operations/credentials/reconcile-report.js';
 import type { Plan } from '../../../plan/plan.js';
 import { expiryRule, parseExpiry } from '../../../plan/until.js';
-import { didYouMean } from '../../../util/nearest.js';
 import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../util/format.js';
-import type { Context } from '../../command.js';
+import { didYouMean } from '../../../util/nearest.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
 /** The whole day in UTC, or one moment. @throws WizardError `usage` */

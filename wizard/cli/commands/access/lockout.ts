@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { readAccess } from '../../../access/live.js';
 import { toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { servesKubernetes } from '../../../client/client.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { clientRoles } from '../../../operations/adopt/clients.js';
@@ -19,14 +20,13 @@ import { proposeRole } from '../../../operations/users/own-role.js';
 import { apiServerUser } from '../../../plan/applications.js';
 import type { Plan } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { servesKubernetes } from '../../../client/client.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import { issuedFolder, kitFiles } from '../../../workspace/layout.js';
 import { openWorkspace } from '../../../workspace.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { askForClientRole, askWhetherHttp } from '../../prompts/role-choice.js';
-import type { Context } from '../../command.js';
-import type { Options } from '../../catalogue/options.js';
 
 /** k3s names the API server's certificate etcd-client, as tutorials name any client's. */
 const isApiServer = ({ name }: ExistingClient, hasKubernetes: boolean): boolean =>

@@ -23,10 +23,10 @@ import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
 import { isAdopted } from '../../../workspace/adoption.js';
 import { openDirAuthority, withDirLedger } from '../../../workspace/authority.js';
 import { pkiFolder, planFile } from '../../../workspace/layout.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
-import type { Context } from '../../command.js';
-import type { Options } from '../../catalogue/options.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 

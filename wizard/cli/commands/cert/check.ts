@@ -5,8 +5,8 @@ import { type InventoryEntry, needsRenewal } from '../../../certificates/due.js'
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { pluralize } from '../../../util/format.js';
-import type { Context } from '../../command.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 
 export const inventoryEntryJson = (entry: InventoryEntry, now: Date): object => ({
   name: entry.name,

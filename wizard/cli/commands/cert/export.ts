@@ -25,10 +25,10 @@ import { writeExport } from '../../../certificates/export/write.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { clientUrl, kitUsersOf } from '../../../plan/plan.js';
 import { kitFiles } from '../../../workspace/layout.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
-import type { Options } from '../../catalogue/options.js';
 import { readPlan, readPlanOrStandalone } from '../plan-file.js';
 
 /** `quorate cert export` */

@@ -22,10 +22,10 @@ import { openDirAuthority } from '../../../workspace/authority.js';
 import { issuedFolder, planFile } from '../../../workspace/layout.js';
 import { withDirOwnership } from '../../../workspace/ownership.js';
 import { trustBundlePath } from '../../../workspace/rotation-stage.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context, Operands } from '../../command.js';
 import { Passphrases } from '../../passphrases.js';
 import { confirmChange } from '../../prompts/ask.js';
-import type { Context, Operands } from '../../command.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const normalized = (text: string): string | undefined => {

@@ -2,10 +2,10 @@ import { resolve } from 'node:path';
 import { Inventory, isFolder, type LintResult, lintFile, PkiError } from '#pki';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { pluralize } from '../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { skippedSuffix } from '../../skipped.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
-import type { Options } from '../../catalogue/options.js';
 
 interface LintedFile {
   readonly path: string;

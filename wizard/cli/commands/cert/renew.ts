@@ -27,8 +27,8 @@ import { pluralize } from '../../../util/format.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { issuedFolder, kitFiles, kitsFolder, membersFolder } from '../../../workspace/layout.js';
 import { openWorkspace } from '../../../workspace.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 import { checkCertificates, inventoryEntryJson } from './check.js';
 

@@ -32,10 +32,10 @@ import { type Plan, usersOf } from '../../../plan/plan.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
+import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
-import type { Options } from '../../catalogue/options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const title = (entry: LedgerEntry): string =>

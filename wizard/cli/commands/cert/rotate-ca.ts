@@ -2,9 +2,9 @@ import { syncPortalRecords } from '../../../access/records/administration.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { requireNoMissingUsers } from '../../../operations/credentials/missing-users.js';
 import { cancelCaRotation } from '../../../operations/rotation/cancel.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
-import { requireNoMissingUsers } from '../../../operations/credentials/missing-users.js';
 import type { Plan } from '../../../plan/plan.js';
 import { droppedPkiFolder, pkiFolder } from '../../../workspace/layout.js';
 import {
@@ -15,10 +15,10 @@ import {
   serverCaFolder,
 } from '../../../workspace/rotation-stage.js';
 import { openWorkspace } from '../../../workspace.js';
-import { confirm, confirmChange } from '../../prompts/ask.js';
-import type { Context } from '../../command.js';
-import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { confirm, confirmChange } from '../../prompts/ask.js';
+import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
 import {
   afterLeakLines,

@@ -16,9 +16,9 @@ import { WizardError } from '../../../errors/errors.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { withDirLedgers } from '../../../workspace/authority.js';
 import { pkiFolder } from '../../../workspace/layout.js';
-import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { Terminal } from '../../terminal.js';
 import { certificateStateCell, daysLeftCell, ledgerEntryJson } from './list.js';
 
 /** `quorate cert show`. A word that is both a name in the ledger and a file means the name. */

@@ -14,10 +14,10 @@ import {
 import type { ConfirmWarnings, SuppliedCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context, GlobalOptions } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { readSecret } from '../../secret-input.js';
-import type { Context, GlobalOptions } from '../../command.js';
-import type { Options } from '../../catalogue/options.js';
 
 const maxFileBytes = 4_194_304;
 

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { findingImpacts, type LedgerLookup, readText } from '#pki';
+import { verifyDir, withOptionalLedger } from '../../../certificates/verify/dir.js';
 import {
   memberTlsEndpoints,
   parseEndpoints,
@@ -21,17 +22,16 @@ import {
   verifyCertificates,
   verifyCrls,
 } from '../../../certificates/verify/verify.js';
-import { verifyDir, withOptionalLedger } from '../../../certificates/verify/dir.js';
 import { severityLabels } from '../../../doctor/finding.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import type { SkippedCheck } from '../../../errors/skipped.js';
 import { usageError } from '../../../errors/usage.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
 import type { Plan } from '../../../plan/plan.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { printSkippedChecks } from '../../skipped.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { reportFindingTotals } from './lint.js';
 

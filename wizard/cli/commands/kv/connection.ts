@@ -1,14 +1,14 @@
 import { ClusterError, type EtcdClient } from '#cluster';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
+import { connectAs } from '../../../client/client.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
-import { connectAs } from '../../../client/client.js';
-import { passwordVariable } from '../../given-secrets.js';
-import type { ConnectionOptions, Context } from '../../command.js';
-import { exampleUser } from '../next-lines.js';
 import type { Options } from '../../catalogue/options.js';
+import type { ConnectionOptions, Context } from '../../command.js';
+import { passwordVariable } from '../../given-secrets.js';
+import { exampleUser } from '../next-lines.js';
 import { noteUnusedPlan } from '../other-kit.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, parseEndpointsOption } from '../store-connection.js';

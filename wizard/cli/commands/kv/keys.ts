@@ -11,11 +11,11 @@ import {
 } from '#cluster';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
-import { readAtMost } from '../../../util/input.js';
 import { escapeInvisibleInJson } from '../../../util/format.js';
-import type { Terminal } from '../../terminal.js';
-import type { Context, Operands } from '../../command.js';
+import { readAtMost } from '../../../util/input.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context, Operands } from '../../command.js';
+import type { Terminal } from '../../terminal.js';
 import { withKvClient } from './connection.js';
 
 /** `quorate kv get`: a key that does not exist is not an error, as in etcdctl. */

@@ -6,9 +6,9 @@ import { hasPeerNetwork, type Member, type NewMember, type Plan } from '../../..
 import { addressFields, publicAddress } from '../../../plan/server-addresses.js';
 import { isLogin, parseServer } from '../../../plan/server-list.js';
 import { quoteValue } from '../../../util/format.js';
-import { canDeployOverSsh } from '../../prompts/offers.js';
-import { parseMemberLine } from '../../prompts/member-line.js';
 import type { Context } from '../../command.js';
+import { parseMemberLine } from '../../prompts/member-line.js';
+import { canDeployOverSsh } from '../../prompts/offers.js';
 
 /** Logs in to USER@HOST, and chooses the member's address as the wizard does. @throws WizardError `host-failed`, `usage` */
 async function memberOnServer(context: Context, plan: Plan, name: string, login: string): Promise<NewMember> {

@@ -4,8 +4,8 @@ import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../acces
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalUrl } from '../../../plan/plan.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
 export async function portalAdminCommand(context: Context, given: Options<'portal admin'>): Promise<void> {

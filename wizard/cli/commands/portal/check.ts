@@ -20,8 +20,8 @@ import { OidcProvider } from '../../../portal/enrolment/sign-in/provider.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import { manualPath } from '../../../version.js';
 import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
 const waitMs = 10 * 60_000;

@@ -9,8 +9,8 @@ import { describeRole } from '../../../access/resulting.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { requireRole } from '../../../operations/users/roles.js';
 import { observeUserAccess } from '../../../operations/credentials/observe.js';
+import { requireRole } from '../../../operations/users/roles.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { formatEndDate, parseExpiry } from '../../../plan/until.js';
 import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../portal/decisions.js';
@@ -18,12 +18,12 @@ import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
-import { readPlan } from '../plan-file.js';
-import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
+import type { Context } from '../../command.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
+import { readPlan } from '../plan-file.js';
 import { chooseEndDate, printAccess } from '../resulting-access.js';
+import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
 
 async function readPending({ dir, now }: Context, plan: Plan) {
   const view = await synchronizePortal(plan, dir, now());

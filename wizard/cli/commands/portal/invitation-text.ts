@@ -1,9 +1,9 @@
 // What `quorate invite` prints for one user.
 
 import { describeRole, type UserAccess } from '../../../access/resulting.js';
+import { currentTransport } from '../../../client/transport.js';
 import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
-import { currentTransport } from '../../../client/transport.js';
 import type { Terminal } from '../../terminal.js';
 import { formatGrantExpiry } from '../until.js';
 

@@ -3,12 +3,12 @@ import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning } from '../../../access/records/synchronize.js';
 import { describeRole, type UserAccess } from '../../../access/resulting.js';
 import { command, renderHint } from '../../../errors/hints.js';
+import { observeUserAccess } from '../../../operations/credentials/observe.js';
+import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
+import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
-import { startPortalHint } from '../../../operations/health/services.js';
 import { authDisabledWarning, createPlanEditOptions } from '../../../operations/users/add.js';
-import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
-import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import {
@@ -21,10 +21,10 @@ import {
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
-import { explainGrantExpiry } from '../until.js';
+import type { Context } from '../../command.js';
 import { warnOfKeptRoles } from '../resulting-access.js';
+import { explainGrantExpiry } from '../until.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 import { chooseInvitees } from './invitees.js';

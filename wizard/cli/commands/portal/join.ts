@@ -17,9 +17,9 @@ import {
 import { signIn } from '../../../portal/client/sign-in.js';
 import type { EnrolmentOffer } from '../../../portal/enrolment/enrolment.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
-import { readSecret } from '../../secret-input.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { readSecret } from '../../secret-input.js';
 import { explainMissingClient, explainRenewal, firstCommands, offerRenewal, testConnection } from './joined.js';
 
 /** Certificates are backdated by this much, to allow for clock skew. */

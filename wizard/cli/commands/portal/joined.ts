@@ -10,9 +10,9 @@ import { findKit } from '../../../operations/users/kit-folder.js';
 import { scheduleRenewal } from '../../../portal/client/schedule.js';
 import type { JoinedKit } from '../../../portal/enrolment/enrolment.js';
 import { findInPath } from '../../../util/find-in-path.js';
+import type { Context } from '../../command.js';
 import { confirm } from '../../prompts/ask.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
 
 const isWindows = process.platform === 'win32';
 

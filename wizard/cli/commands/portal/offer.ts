@@ -11,8 +11,8 @@ import { probePort } from '../../../runtime/ports.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { resolveHost } from '../../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../../runtime/ssh/this-machine.js';
-import { detectHostAddress } from '../../prompts/machine-facts.js';
 import type { Context } from '../../command.js';
+import { detectHostAddress } from '../../prompts/machine-facts.js';
 
 const portsTried = 20;
 

@@ -7,9 +7,9 @@ import type { Plan } from '../../../plan/plan.js';
 import { Portal } from '../../../portal/server/portal.js';
 import { servePortal } from '../../../portal/server/server.js';
 import { portalFolder } from '../../../workspace/layout.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { abortOnSignals, untilAborted } from '../end-signal.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 
 /** `quorate portal`: runs until it receives a signal. */
 export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {

@@ -1,29 +1,29 @@
 import { resolve } from 'node:path';
 import { ClusterError } from '#cluster';
+import { verifyWrites } from '../../../client/verify-writes.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { reconcileUsersAndReport } from '../../../operations/credentials/reconcile-report.js';
 import { printPendingHostChanges, uploadCertificates } from '../../../operations/deliver-certificates.js';
 import { resumePortal } from '../../../operations/portal/start.js';
 import { chooseBackup, removeBackupCopies } from '../../../operations/recovery/backup.js';
 import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
 import { restoreByHandSteps } from '../../../operations/recovery/unmanaged.js';
-import { reconcileUsersAndReport } from '../../../operations/credentials/reconcile-report.js';
 import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { verifyWrites } from '../../../client/verify-writes.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
+import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
-import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
-import { readReplacements } from './replacements.js';
 import { printRecovery, sayRevision } from '../recovery-review.js';
+import { readReplacements } from './replacements.js';
 
 /** `quorate recover`: exit code 2 if a dry run finds a problem. */
 export async function recoverCommand(context: Context, given: Options<'recover'>): Promise<ExitCode> {

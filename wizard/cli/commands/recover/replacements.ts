@@ -8,9 +8,9 @@ import type { MemberReplacements } from '../../../operations/recovery/plan-chang
 import { clientUrl, type Member, type Plan, peerUrl } from '../../../plan/plan.js';
 import { membersFolder } from '../../../workspace/layout.js';
 import { membersAwaitingRebuild } from '../../../workspace/rebuild-record.js';
+import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readReplacement, refuseUsedAddress } from '../member/address.js';
-import type { Options } from '../../catalogue/options.js';
 
 /** An interrupted command may have dropped them already, after it retired their keys. */
 async function withoutDropped(

@@ -1,4 +1,6 @@
 import { readLiveAccess } from '../../../access/drift.js';
+import { formatPermissions } from '../../../access/format-keys.js';
+import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
 import {
   arePermissionsEqual,
   type EffectivePermissions,
@@ -6,13 +8,11 @@ import {
   subtractPermissions,
   toEffectivePermissions,
 } from '../../../client/permissions.js';
-import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
-import { formatPermissions } from '../../../access/format-keys.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
-import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/users/roles.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
+import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/users/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
 import { rolePresets } from '../../../plan/presets.js';
@@ -20,9 +20,9 @@ import { probeMembers } from '../../../probes/members.js';
 import { rolePermissionsProbe } from '../../../probes/users.js';
 import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import type { Options } from '../../catalogue/options.js';
 import { readPlan, requirePlanFile } from '../plan-file.js';
 import { parsePrefixOptions } from './permissions.js';
 

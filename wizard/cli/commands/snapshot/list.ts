@@ -1,13 +1,13 @@
 import { basename } from 'node:path';
+import { backupFolder } from '../../../client/backup-files.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { describeLocalBackups, latestFirst, listHostBackups } from '../../../operations/recovery/backup-locations.js';
-import { backupFolder } from '../../../client/backup-files.js';
 import { formatFileSize } from '../../../util/format.js';
 import { openWorkspace } from '../../../workspace.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
 export async function snapshotListCommand(context: Context, { json }: Options<'snapshot list'>): Promise<ExitCode> {

@@ -1,19 +1,19 @@
 // `quorate snapshot restore FILE --prefix P`
 
 import { basename, resolve } from 'node:path';
+import { withRootClient } from '../../../client/client.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { exitCodes, WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { describeForeignBackup } from '../../../operations/recovery/backup-contents.js';
 import type { KeyRestorePlan, KeyRestoreRequest } from '../../../operations/recovery/missing-keys.js';
 import { planKeyRestore, restoreKeys } from '../../../operations/recovery/missing-keys.js';
-import { withRootClient } from '../../../client/client.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { openWorkspace } from '../../../workspace.js';
-import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
-import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { Terminal } from '../../terminal.js';
+import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
 
 const wholeStoreOptions = [

@@ -5,8 +5,8 @@ import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { applyPlanFiles } from '../../../operations/plan-files.js';
 import { requireAllMembersPlanned } from '../../../operations/member-state/unplanned.js';
+import { applyPlanFiles } from '../../../operations/plan-files.js';
 import {
   describeForeignBackup,
   isForeignStamp,
@@ -27,9 +27,9 @@ import { pluralize } from '../../../util/format.js';
 import { recordClusterAuthorities } from '../../../workspace/cluster-authorities.js';
 import { restoredFolder } from '../../../workspace/layout.js';
 import { openWorkspace, type Workspace } from '../../../workspace.js';
-import type { Terminal } from '../../terminal.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { Terminal } from '../../terminal.js';
 import { findPlan, readPlan } from '../plan-file.js';
 import { sayRevision } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';

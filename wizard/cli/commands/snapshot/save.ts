@@ -1,18 +1,18 @@
 import { resolve } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus as statusOf } from '#cluster/snapshots';
-import { usageError } from '../../../errors/usage.js';
-import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.js';
-import { saveSnapshotFromDataDir } from '../../../operations/upkeep/on-host/snapshot.js';
-import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
 import { responseTimeoutMs } from '../../../client/health.js';
 import { respondingMembers } from '../../../client/maintenance.js';
 import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../../../client/snapshot-save.js';
 import { tryConnect } from '../../../client/transport.js';
+import { usageError } from '../../../errors/usage.js';
+import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.js';
+import { saveSnapshotFromDataDir } from '../../../operations/upkeep/on-host/snapshot.js';
+import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
 import { formatFileSize, pluralize } from '../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { findHostInstallation, hostConnectionOptions } from '../on-host.js';
-import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, withClient } from '../store-connection.js';
 

@@ -4,6 +4,9 @@ import { quoteShellIfNeeded } from '#templates';
 import { type AccessOfUsers, describeRole } from '../../../access/resulting.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
+import { describeCertificatesOutsideKit } from '../../../operations/credentials/certificates.js';
+import { observeUserAccess } from '../../../operations/credentials/observe.js';
+import { formatNames } from '../../../operations/credentials/reconcile-report.js';
 import {
   type AddedUser,
   addUsers,
@@ -13,22 +16,19 @@ import {
   verifyAddedUsers,
 } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
-import { describeCertificatesOutsideKit } from '../../../operations/credentials/certificates.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
-import { formatNames } from '../../../operations/credentials/reconcile-report.js';
-import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import { type Role, rootUserAndRole, type User } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { kitFiles, kitFolder } from '../../../workspace/layout.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { confirmKeyFingerprint } from '../confirm-request.js';
 import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
 import { approvePendingRequest } from '../portal/decisions.js';
+import { printAccess, warnOfKeptRoles } from '../resulting-access.js';
 import { parsePrefixOptions } from '../role/permissions.js';
 import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
-import { confirmKeyFingerprint } from '../confirm-request.js';
-import { printAccess, warnOfKeptRoles } from '../resulting-access.js';
 
 function warnOfExtraAccess(context: Context, { user, store }: AddedUser, access: AccessOfUsers | undefined): void {
   warnOfKeptRoles(context, access?.of(user.name));

@@ -1,7 +1,7 @@
 import type { ExitCode } from '../../../errors/errors.js';
-import { requireRole } from '../../../operations/users/roles.js';
-import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { observeUserAccess } from '../../../operations/credentials/observe.js';
+import { createPlanEditOptions } from '../../../operations/users/add.js';
+import { requireRole } from '../../../operations/users/roles.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
 import type { Plan } from '../../../plan/plan.js';
 import { rootUserAndRole } from '../../../plan/plan.js';
@@ -9,12 +9,12 @@ import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
-import { explainGrantExpiry, formatGrantExpiry } from '../until.js';
 import { chooseEndDate, printAccess } from '../resulting-access.js';
+import { explainGrantExpiry, formatGrantExpiry } from '../until.js';
 
 async function change(
   context: Context,

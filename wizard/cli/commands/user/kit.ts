@@ -14,15 +14,15 @@ import { quoteShellIfNeeded } from '#templates';
 import { testKit } from '../../../access/try-kit.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
-import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
 import { packedKitFolderName } from '../../../operations/portal/kit-name.js';
+import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
 import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../util/format.js';
 import { kitFolder } from '../../../workspace/layout.js';
 import { readPassword } from '../../../workspace/passwords.js';
-import { readSecret } from '../../secret-input.js';
-import type { Context } from '../../command.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { readSecret } from '../../secret-input.js';
 import { openStore } from '../store-connection.js';
 
 const archiveBytesMax = 1024 * 1024;

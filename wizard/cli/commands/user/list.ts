@@ -11,8 +11,8 @@ import { observeStore, reportUsers } from '../../../operations/credentials/obser
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
 const expiringDays = 30;

@@ -1,16 +1,16 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
-import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { formatKey } from '../../../access/format-keys.js';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { engineFor } from '../../../engine/engines.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
+import { validUserCertificates } from '../../../operations/credentials/certificates.js';
 import { isOpenConnection } from '../../../operations/credentials/list.js';
+import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { createPlanEditOptions } from '../../../operations/users/add.js';
-import { validUserCertificates } from '../../../operations/credentials/certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
-import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
@@ -18,10 +18,10 @@ import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import { openWorkspace } from '../../../workspace.js';
+import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import type { Options } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {

@@ -10,10 +10,10 @@ import { verifyKeyPossession } from '../../../operations/users/approve.js';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../portal/client/reload.js';
 import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/renew.js';
 import { kitFiles } from '../../../workspace/layout.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { runGuarded } from '../../guard.js';
 import { certRenewCommand as renewCertificates } from '../cert/renew.js';
-import type { Context } from '../../command.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate user renew`: of a user in DIR, or of the kit in a folder that came from a portal. */

@@ -4,8 +4,8 @@ import { usageError } from '../../../errors/usage.js';
 import { readKitPortal } from '../../../portal/client/renew.js';
 import { requestRole } from '../../../portal/client/request-role.js';
 import { quoteIfNeeded } from '../../../util/format.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { formatGrantExpiry, parseUntilOption } from '../until.js';
 
 /** `quorate user request KIT --role ROLE` */

@@ -1,9 +1,9 @@
 import { stateOf } from '#pki';
 import type { RoleReport } from '../../../access/desired/report.js';
+import { formatPermissions } from '../../../access/format-keys.js';
 import { accessLog } from '../../../access/history/log.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
-import { formatPermissions } from '../../../access/format-keys.js';
 import { command } from '../../../errors/hints.js';
 import {
   acceptedCertificates,
@@ -11,15 +11,15 @@ import {
   listCredentials,
   namesWithPassword,
 } from '../../../operations/credentials/list.js';
-import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
+import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import { probeRevocations } from '../../../probes/revocations.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
-import type { Context } from '../../command.js';
 import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 import { type ListedUser, listedUsers, rolesText } from './list.js';
 

@@ -3,18 +3,18 @@
 import { listFolder } from '#pki';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
 import type { HostState, MemberFacts } from '../../../runtime/driver.js';
 import { checkNewPorts } from '../../../runtime/local/addresses.js';
 import { localDataFolder } from '../../../runtime/local/launch.js';
 import { dataFault } from '../../../runtime/local/member-faults.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
 import type { Workspace } from '../../../workspace.js';
-import { withoutMembers } from '../../member-state/added.js';
-import { prepareAddedMembers } from '../../start/join.js';
-import { readWrittenMember } from '../../member-state/written.js';
-import { startCluster } from '../../start/local.js';
 import type { Change } from '../../edits/change.js';
 import { manualChange, refusedChange } from '../../edits/change.js';
+import { withoutMembers } from '../../member-state/added.js';
+import { readWrittenMember } from '../../member-state/written.js';
+import { prepareAddedMembers } from '../../start/join.js';
+import { startCluster } from '../../start/local.js';
 import type { MemberPhase } from './phase.js';
 import { changeOfMembers, joinChange, restartChanges } from './phase.js';
 

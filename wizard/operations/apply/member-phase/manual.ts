@@ -3,25 +3,25 @@
 import { join } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readTextIfPresent } from '#pki';
+import { tlsHandshake } from '../../../client/handshake.js';
 import { command } from '../../../errors/hints.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
 import { urlHost } from '../../../plan/address.js';
 import type { Member } from '../../../plan/plan.js';
 import { isFilesOnly, peerUrl } from '../../../plan/plan.js';
 import { isAccepted, probeRevocations } from '../../../probes/revocations.js';
 import { unverified, type Verification } from '../../../probes/verification.js';
-import { tlsHandshake } from '../../../client/handshake.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
 import { memberFiles, memberFolder } from '../../../workspace/layout.js';
 import type { Workspace } from '../../../workspace.js';
-import type { LiveMembers } from '../../member-state/live.js';
-import { listEntryOf } from '../../member-state/live.js';
-import { describeChangedSettings, readWrittenMember } from '../../member-state/written.js';
 import type { Change } from '../../edits/change.js';
 import { manualChange, refusedChange } from '../../edits/change.js';
+import type { LiveMembers } from '../../member-state/live.js';
+import { listEntryOf } from '../../member-state/live.js';
+import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.js';
+import { describeChangedSettings, readWrittenMember } from '../../member-state/written.js';
 import type { MemberObservation, MemberPhase } from './phase.js';
 import { stepsOfMember } from './phase.js';
 import { compareRunningSettings, type RunningSettings } from './running-settings.js';
-import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.js';
 
 async function servesOtherCertificate(
   { dir, signal }: Workspace,

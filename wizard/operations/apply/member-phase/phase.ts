@@ -9,10 +9,10 @@ import { quorumSize } from '../../../plan/plan.js';
 import type { Verification } from '../../../probes/verification.js';
 import { memberTree } from '../../../workspace/layout.js';
 import type { Workspace } from '../../../workspace.js';
-import type { LiveMembers } from '../../member-state/live.js';
-import { describeChangedSettings } from '../../member-state/written.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';
+import type { LiveMembers } from '../../member-state/live.js';
+import { describeChangedSettings } from '../../member-state/written.js';
 
 export interface ListOptions {
   /** `quick` logs in to no host and tries no password. */

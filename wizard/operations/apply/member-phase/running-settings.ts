@@ -3,11 +3,11 @@
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { flagToEnvName } from '#cluster/settings';
-import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.js';
-import { clientUrl, type Member } from '../../../plan/plan.js';
 import { responseTimeoutMs } from '../../../client/health.js';
 import { fetchPage, type TlsCredentials } from '../../../client/pages.js';
 import { rootTls } from '../../../client/versions.js';
+import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.js';
+import { clientUrl, type Member } from '../../../plan/plan.js';
 import { parseJson } from '../../../util/input.js';
 import type { Workspace } from '../../../workspace.js';
 import { describeDifferentSettings } from '../../member-state/written.js';

@@ -10,6 +10,7 @@ import {
 } from '../../../access/enable-auth.js';
 import { verifyAccess } from '../../../access/verify.js';
 import { importCaHint } from '../../../artifacts/missing-ca.js';
+import { servesKubernetes, withRootClient } from '../../../client/client.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { apiServerUser } from '../../../plan/applications.js';
@@ -18,14 +19,13 @@ import { rootUserAndRole } from '../../../plan/plan.js';
 import { type Probe, probeMembers } from '../../../probes/members.js';
 import { confirmed, type Verification } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { servesKubernetes, withRootClient } from '../../../client/client.js';
 import { usesAdoptedFiles } from '../../../workspace/admin-files.js';
 import { adoptedLogin } from '../../../workspace/admin-login.js';
 import { isAdopted, type KnownClient } from '../../../workspace/adoption.js';
 import type { Session } from '../../../workspace/session.js';
 import { reopenWorkspace, type Workspace } from '../../../workspace.js';
-import { existingClientProbe } from '../../users/existing-clients.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
+import { existingClientProbe } from '../../users/existing-clients.js';
 
 export interface AuthOptions {
   /** Enables auth even if the plan has no user for a Kubernetes API server. */

@@ -8,21 +8,21 @@ import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { formatChangeCount } from '../../../artifacts/apply.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
+import { withRootClient } from '../../../client/client.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { Plan } from '../../../plan/plan.js';
-import { withRootClient } from '../../../client/client.js';
 import type { Session } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace.js';
 import { reopenWorkspace } from '../../../workspace.js';
-import { observeLiveMembers } from '../../member-state/live.js';
 import { formatNames, reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
-import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
-import type { FileOptions } from '../../plan-files.js';
-import { applyPlanFiles } from '../../plan-files.js';
 import { findLockouts } from '../../edits/lockouts.js';
 import { findMissingMembers, findRefusedEdits, throwRefusals } from '../../edits/refusals.js';
+import { observeLiveMembers } from '../../member-state/live.js';
+import type { FileOptions } from '../../plan-files.js';
+import { applyPlanFiles } from '../../plan-files.js';
+import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
 
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */

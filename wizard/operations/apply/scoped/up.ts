@@ -7,15 +7,15 @@ import type { MemberFault } from '../../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
 import type { Session } from '../../../workspace/session.js';
 import { openWorkspace } from '../../../workspace.js';
-import { type Alarms, warnOfAlarms } from '../../start/alarms.js';
-import { stopBackgroundPortal } from '../../portal/background.js';
-import { resumePortal } from '../../portal/start.js';
-import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
-import { startCluster } from '../../start/local.js';
 import { warnOfMissingUsers } from '../../credentials/missing-users.js';
 import { printPendingAccess } from '../../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { findRefusedEdits, throwRefusals } from '../../edits/refusals.js';
+import { stopBackgroundPortal } from '../../portal/background.js';
+import { resumePortal } from '../../portal/start.js';
+import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
+import { type Alarms, warnOfAlarms } from '../../start/alarms.js';
+import { startCluster } from '../../start/local.js';
 
 /**
  * Starts the members on this machine, which keep running, and reports broken ones.

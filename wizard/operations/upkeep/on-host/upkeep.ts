@@ -21,14 +21,19 @@ import {
 } from '#pki';
 import { enforceEndDates } from '../../../access/end-dates.js';
 import { caAnnouncementTime, dueTime } from '../../../certificates/due.js';
+import { defragmentSequentially, isLeader, respondingMembers } from '../../../client/maintenance.js';
+import {
+  lastBackupTime,
+  readUpkeepReports,
+  type UpkeepReport,
+  writeUpkeepReport,
+} from '../../../client/upkeep-reports.js';
 import { otherEndpoints } from '../../../doctor/members.js';
 import { isFragmented } from '../../../doctor/metrics.js';
 import { WizardError } from '../../../errors/errors.js';
-import { successfulResults } from '../../../util/concurrent.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import type { HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
-import { defragmentSequentially, isLeader, respondingMembers } from '../../../client/maintenance.js';
-import { lastBackupTime, readUpkeepReports, type UpkeepReport, writeUpkeepReport } from '../../../client/upkeep-reports.js';
+import { successfulResults } from '../../../util/concurrent.js';
 import { formatMegabytes } from '../../../util/format.js';
 import type { Session } from '../../../workspace/session.js';
 import { uploadDirCopy } from '../backups.js';

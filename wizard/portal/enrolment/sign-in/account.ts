@@ -3,8 +3,8 @@ import type { PortalFile } from '../../../artifacts/portal.js';
 import { WizardError } from '../../../errors/errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { valueAt } from '../../../util/input.js';
 import { quoteValue } from '../../../util/format.js';
+import { valueAt } from '../../../util/input.js';
 import { type Claims, claimAt, claimValues } from '../claims.js';
 
 /** Where the provider sends browsers back to: a part of the portal's address that is registered there. */

@@ -1,0 +1,1 @@
+export const bytes = (text: string): Buffer => Buffer.from(text);

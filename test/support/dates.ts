@@ -1,0 +1,3 @@
+import { dayMs } from '#pki';
+
+export const daysAgo = (days: number): Date => new Date(Date.now() - days * dayMs);

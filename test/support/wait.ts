@@ -1,0 +1,21 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+type Look<Value> = () => Value | Promise<Value>;
+
+async function poll<Value>(what: string, look: Look<Value>, isDone: (value: Value) => boolean, timeoutMs: number) {
+  const deadline = performance.now() + timeoutMs;
+  for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 20)) {
+    const value = await look();
+    if (isDone(value)) return value as Exclude<Value, undefined>;
+    if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
+    await delay(pauseMs);
+  }
+}
+
+/** Waits until a condition holds. @returns its truthy value */
+export const until = <Value>(what: string, condition: Look<Value>, timeoutMs = 60_000) =>
+  poll(what, condition, Boolean, timeoutMs);
+
+/** Waits until `look` returns anything but undefined. */
+export const eventually = <Found>(what: string, look: Look<Found | undefined>) =>
+  poll(what, look, (found) => found !== undefined, 45_000);

@@ -1,0 +1,45 @@
+import test from 'ava';
+import { intervalOf } from '#cluster';
+import type { AccessEvent } from '../../../wizard/access/history/events.js';
+import { keyAccessFromHistory } from '../../../wizard/access/history/permissions.js';
+
+const day = (number: number): string => `2026-01-0${number}T00:00:00.000Z`;
+
+const roleAllows = (number: number, access: 'read' | 'readwrite'): AccessEvent => ({
+  id: `role-${number}`,
+  at: day(number),
+  kind: 'role-changed',
+  user: '',
+  by: 'admin',
+  role: 'shop',
+  ranges: [{ access, key: '/shop/', end: '/shop0' }],
+});
+
+const ann = (number: number, kind: 'granted' | 'revoked'): AccessEvent => ({
+  id: `ann-${number}`,
+  at: day(number),
+  kind,
+  user: 'ann',
+  by: 'admin',
+  role: 'shop',
+});
+
+const periodsOf = (...history: AccessEvent[]) =>
+  keyAccessFromHistory(history, intervalOf({ key: Buffer.from('/shop/a') })).map(({ access, from, to }) => [
+    access,
+    from,
+    to,
+  ]);
+
+test('access to a key ends with the grant, also if the role changes later', (t) => {
+  const periods = periodsOf(roleAllows(1, 'read'), ann(2, 'granted'), ann(3, 'revoked'), roleAllows(4, 'readwrite'));
+  t.deepEqual(periods, [['read', day(2), day(3)]]);
+});
+
+test('a change of the role divides a grant', (t) => {
+  const periods = periodsOf(roleAllows(1, 'read'), ann(2, 'granted'), roleAllows(3, 'readwrite'), ann(4, 'revoked'));
+  t.deepEqual(periods, [
+    ['read', day(2), day(3)],
+    ['readwrite', day(3), day(4)],
+  ]);
+});
