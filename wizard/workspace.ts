@@ -14,10 +14,7 @@ export interface Workspace extends Session {
 }
 
 /** Open it again after the plan has changed. */
-export function openWorkspace(
-  { dir, signal, now, passphrases, confirm, report, say, progress }: Session,
-  plan: Plan,
-): Workspace {
+export function openWorkspace({ dir, signal, now, passphrases, confirm, report }: Session, plan: Plan): Workspace {
   return {
     dir,
     signal,
@@ -25,8 +22,6 @@ export function openWorkspace(
     passphrases,
     confirm,
     report,
-    say,
-    progress,
     plan,
     engine: engineFor(plan),
     runtime: runtimeFor(plan),

@@ -13,7 +13,7 @@ import type { Session } from '../workspace/session.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
 import { isEnablingAuth, settleAuth } from './enable-auth.js';
 
-interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'progress' | 'say'> {
+interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly plan: Plan;
   /** Whether the cluster is new. */
   readonly begins?: boolean;
@@ -23,16 +23,19 @@ interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'progress' | 's
 
 /** Applies the plan's users and roles to members that were just started. */
 export async function applyAccessAtStart(client: EtcdClient, options: AccessOptions): Promise<void> {
-  const { plan, dir, signal, progress, say } = options;
+  const { plan, dir, signal, report } = options;
   await settleAuth(client, options);
   const enablesAuth = await shouldEnableAuth(client, options);
   const isRestored = await hasRestoredAccess(dir);
   if (options.appliesAccess !== true && !enablesAuth && !isRestored) return;
-  progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
+  report.progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
   // Do not print a line for each user and role of a new cluster.
   const isQuiet = enablesAuth && options.begins === true && !isRestored;
   const applicable = await withoutMissingPasswords(plan, dir, client, signal);
-  await bootstrapUsersAndRoles(client, applicable, dir, signal, { enablesAuth, announce: isQuiet ? () => {} : say });
+  await bootstrapUsersAndRoles(client, applicable, dir, signal, {
+    enablesAuth,
+    announce: isQuiet ? () => {} : report.say,
+  });
 }
 
 /** Whether the command that started the members did not get as far as `applyAccessAtStart`. */

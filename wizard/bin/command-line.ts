@@ -62,7 +62,6 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
     parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.js')).confirm(question));
-  const { say, progress } = terminal;
   return {
     terminal,
     report: terminal,
@@ -73,8 +72,6 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
     now,
     passphrases,
     confirm,
-    say,
-    progress,
     environment,
     run,
   };

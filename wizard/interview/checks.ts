@@ -15,6 +15,7 @@ import { parseServerList } from '../plan/server-list.js';
 import { unusableHostsError } from '../runtime/ssh/connect.js';
 import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
 import { type ServerFacts, surveyServers } from '../runtime/ssh/survey.js';
+import { waitOptions } from '../workspace/session.js';
 import { openWorkspace } from '../workspace.js';
 import { checkOwnCa } from './own-ca.js';
 
@@ -59,7 +60,7 @@ async function canBuildImage(): Promise<boolean> {
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
   const { terminal } = context;
   const etcd = await missingLocalEtcd(plan, release);
-  if (etcd !== undefined) await readLocalEtcd(etcd, context);
+  if (etcd !== undefined) await readLocalEtcd(etcd, waitOptions(context));
   if (runsLocally(plan)) return;
   terminal.progress('running the preflight checks');
   ignoreTypeAhead();

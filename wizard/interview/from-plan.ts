@@ -75,7 +75,7 @@ async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promis
 /** Scripts get the example commands on stdout, whatever the plan's application is. */
 async function startForScript(context: Context, plan: Plan): Promise<void> {
   const started = await startLocalCluster(plan, context);
-  context.say('try it:');
+  context.terminal.say('try it:');
   context.terminal.snippet(await exampleCommandLines(plan, context));
   await suggestUpkeep(context, plan, started);
 }

@@ -62,7 +62,7 @@ export async function runMenu(context: Context): Promise<ExitCode> {
   const { terminal } = context;
   for (;;) {
     const plan = await readPlan(context);
-    context.progress(`checking ${plan.cluster.name}`);
+    context.terminal.progress(`checking ${plan.cluster.name}`);
     // The menu also leads to the commands that repair a damaged folder.
     const health = await attempt(context, () => observeHealth(openWorkspace(context, plan), 'quick'));
     const problems = health === undefined ? [] : findProblems(health, context.now());

@@ -10,6 +10,7 @@ import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
 import { probePort, withFreePorts } from '../runtime/ports.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
+import { waitOptions } from '../workspace/session.js';
 import { missingLocalEtcd } from './checks.js';
 import { issueGatewayCertificate } from './connection-settings.js';
 import { interviewForSetup, type Setup } from './conversation.js';
@@ -37,10 +38,13 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   if (typeof setup === 'number') return setup;
   const { passwords, release, starts } = setup;
   // Another process may have taken a port meanwhile.
-  const chosen = runsLocally(setup.plan) ? await withFreePorts(setup.plan, probePort, context.say) : setup.plan;
+  const chosen = runsLocally(setup.plan)
+    ? await withFreePorts(setup.plan, probePort, context.terminal.say)
+    : setup.plan;
   if (given.dryRun === true) return previewFolder(context, chosen);
   const etcd = await missingLocalEtcd(chosen, release);
-  if (etcd !== undefined) context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, context)}`);
+  if (etcd !== undefined)
+    context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
   await issueGatewayCertificate(context, plan);

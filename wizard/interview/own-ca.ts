@@ -35,5 +35,6 @@ export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): 
 export async function importChosenCa(context: Context, { certificates, key }: SuppliedCa): Promise<void> {
   const passphrase = await context.passphrases.forNew();
   const checks = { plan: undefined, confirmWarnings: async () => {} };
-  for (const note of await importCa(context, { certificates, key, passphrase }, checks)) context.say(`note: ${note}`);
+  for (const note of await importCa(context, { certificates, key, passphrase }, checks))
+    context.terminal.say(`note: ${note}`);
 }

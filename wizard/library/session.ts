@@ -39,16 +39,13 @@ export function withSession<Result>(
 ): Promise<Result> {
   const { dir, caPassphrase, onWarning = () => {} } = options;
   const signal = AbortSignal.any([options.signal, call.signal].filter((each) => each !== undefined));
-  const report = reporterOf(onWarning);
   const session: Session = {
     dir,
     signal,
     now: () => new Date(),
     passphrases: passphrasesOf(caPassphrase),
     confirm: async () => true,
-    report,
-    say: report.say,
-    progress: report.progress,
+    report: reporterOf(onWarning),
   };
   return withDir(dir, async () => {
     try {

@@ -14,6 +14,7 @@ import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runti
 import { mapConcurrent } from '../util/concurrent.js';
 import { restoredFolder } from '../workspace/layout.js';
 import { readRestoreRecord } from '../workspace/restore-record.js';
+import { waitOptions } from '../workspace/session.js';
 import { deleteRestoredData, markReplacingData } from '../workspace/staged-data.js';
 import type { Workspace } from '../workspace.js';
 import { progressText } from './describe.js';
@@ -57,12 +58,12 @@ export class RolloutExecutor {
 
   /** @throws WizardError `unhealthy`, `host-failed`, `host-unfit` · ClusterError */
   async run({ phases }: Rollout): Promise<void> {
-    const { signal, progress } = this.#workspace;
+    const { signal, report } = this.#workspace;
     for (const phase of phases) {
       signal.throwIfAborted();
       // A release that fails its test leaves the hosts as they were.
       if (phase[0]?.kind !== 'stage-release') await this.#begin();
-      progress(progressText(phase));
+      report.progress(progressText(phase));
       await this.#runPhase(phase);
       this.done.push(...phase);
     }
@@ -96,11 +97,12 @@ export class RolloutExecutor {
     switch (phase[0]?.kind) {
       case 'update-peer-url':
         await this.#checkQuorum(names);
-        return this.#withClient((client) => updatePeerUrls(client, members, workspace));
+        return this.#withClient((client) => updatePeerUrls(client, members, waitOptions(workspace)));
       case 'verify':
         return this.#verify(names);
       case 'promote':
-        for (const member of members) await this.#withClient((client) => promoteLearner(client, member, workspace));
+        for (const member of members)
+          await this.#withClient((client) => promoteLearner(client, member, waitOptions(workspace)));
         // etcd can be promoted seconds before it serves clients.
         return this.#verify(names);
       case 'stop':

@@ -123,7 +123,7 @@ export async function observeUntilStable(
   addresses: readonly Member[],
   facts: readonly MemberFacts[],
 ): Promise<Observation> {
-  const { plan, signal, progress } = workspace;
+  const { plan, signal, report } = workspace;
   const silent = facts.filter(
     ({ host, hasRestoredData, rejectsClient }) => host?.isRunning === false || hasRestoredData || rejectsClient,
   );
@@ -134,7 +134,7 @@ export async function observeUntilStable(
     const voters = observation.members.filter(({ role }) => role === 'voter');
     const hasQuorum = voters.filter(({ isServing }) => isServing).length >= quorumSize(voters.length);
     if (hasQuorum || !mayHaveQuorum || performance.now() > deadline) return observation;
-    progress('waiting for a majority of the members');
+    report.progress('waiting for a majority of the members');
     await delay(pollMs, undefined, { signal });
   }
 }

@@ -2,7 +2,9 @@ import type { PassphraseSource } from './authority.js';
 
 /** Where operations report to: a terminal, or a program that uses the library. */
 export interface Reporter {
+  /** Prints a message for the user. */
   readonly say: (text: string) => void;
+  /** Shows a progress message until the next call. */
   readonly progress: (text: string) => void;
   endProgress(): void;
   /** Something that was achieved. */
@@ -29,10 +31,6 @@ export interface Session {
   /** Asks for confirmation. Without a terminal, returns true only with `--yes`. */
   readonly confirm: (question: string) => Promise<boolean>;
   readonly report: Reporter;
-  /** Prints a message for the user. */
-  readonly say: (text: string) => void;
-  /** Shows a progress message until the next call. */
-  readonly progress: (text: string) => void;
 }
 
 const ignore = (): void => {};
@@ -49,3 +47,23 @@ export const silentReporter: Reporter = {
   sayOnce: ignore,
   warnOnce: ignore,
 };
+
+/** Sends plain messages to `say`, and everything else to `report`. A reporter may be a class, so it can't be spread. */
+export const withSay = (report: Reporter, say: Reporter['say']): Reporter => ({
+  say,
+  progress: report.progress,
+  endProgress: () => report.endProgress(),
+  done: (text) => report.done(text),
+  detail: (text) => report.detail(text),
+  warn: (text) => report.warn(text),
+  fail: (text) => report.fail(text),
+  hint: (text) => report.hint(text),
+  sayOnce: (text) => report.sayOnce(text),
+  warnOnce: (text) => report.warnOnce(text),
+});
+
+/** For retries and downloads, which know nothing of a session. */
+export const waitOptions = ({ signal, report }: Pick<Session, 'signal' | 'report'>) => ({
+  signal,
+  progress: report.progress,
+});

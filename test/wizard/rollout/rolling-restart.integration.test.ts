@@ -14,10 +14,7 @@ test('a restart is refused if the leader has failed since it was planned, and th
   const { dir } = cluster;
   const plan = await previewPlanEdit(dir, (text) => text);
   const session = { dir, signal: new AbortController().signal, now: () => new Date(), passphrases: noPassphrases };
-  const workspace = openWorkspace(
-    { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
-    plan,
-  );
+  const workspace = openWorkspace({ ...session, report: silentReporter, confirm: async () => true }, plan);
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });
   const executor = new RolloutExecutor(workspace, driver, await driver.inspect(), observed);

@@ -65,10 +65,7 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const session = { dir, signal: AbortSignal.timeout(300), now: () => new Date(), passphrases: noPassphrases };
   const agree = async (): Promise<boolean> => true;
   const plan: Plan = { ...defaultPlan, cluster: { ...defaultPlan.cluster, run: 'systemd' } };
-  const workspace = openWorkspace(
-    { ...session, report: silentReporter, say: nothing, progress: nothing, confirm: agree },
-    plan,
-  );
+  const workspace = openWorkspace({ ...session, report: silentReporter, confirm: agree }, plan);
   const operations: readonly Promise<unknown>[] = [
     addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, {}),
     runCaRotation({

@@ -15,8 +15,8 @@ const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof WizardError && codes.includes(error.code);
 
 /** Does not keep the lock: a slow backup must not hold up a revocation. */
-async function waitForDir({ dir, signal, say }: Context): Promise<void> {
-  const onWait = (holder: string): void => say(`waiting: ${holder}`);
+async function waitForDir({ dir, signal, report }: Context): Promise<void> {
+  const onWait = (holder: string): void => report.say(`waiting: ${holder}`);
   try {
     await (await takeLock(dir, { command: 'upkeep', signal, timeoutMs: lockTimeoutMs, onWait })).release();
   } catch (error) {

@@ -79,7 +79,7 @@ async function listUntilSettled(workspace: Workspace): Promise<PlannedApply> {
 
 /** Observes the cluster again. @returns the changes that are left to the user */
 async function verifyApplied(workspace: Workspace, planned: PlannedApply): Promise<readonly Change[]> {
-  workspace.progress('verifying');
+  workspace.report.progress('verifying');
   const { changes, unknown, live } = await listUntilSettled(workspace);
   rejectSplitCluster(live);
   // Whether a host has received a copied file can't always be observed.

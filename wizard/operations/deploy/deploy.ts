@@ -134,13 +134,13 @@ export async function writeInstallers(
   folder: string,
   options: ReleaseOptions,
 ): Promise<readonly string[]> {
-  const { plan, dir, runtime, signal, say, progress } = workspace;
+  const { plan, dir, runtime, signal, report } = workspace;
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
   const layout = runtime.layout.hostLayout();
   await ensureFolder(folder);
-  const request = { ...options, architecture: undefined, signal, say, progress };
+  const request = { ...options, architecture: undefined, signal, say: report.say, progress: report.progress };
   const [release, toolsRelease] = [await layout.release(request), await layout.toolsRelease?.(request)];
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];

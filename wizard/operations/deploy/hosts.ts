@@ -5,11 +5,15 @@ import type { Member } from '../../plan/plan.js';
 import { Host } from '../../runtime/hosts/host.js';
 import { preflightNewCluster } from '../../runtime/hosts/new-cluster.js';
 import { connectAllOrThrow } from '../../runtime/ssh/connect.js';
+import { withSay } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 
 /** DIR need not exist. @throws WizardError `host-failed`, `host-unfit` */
 export const checkNewHosts = (workspace: Workspace, release: ReleaseOptions): Promise<void> =>
-  preflightNewCluster({ ...workspace, say: () => {}, layout: workspace.runtime.layout.hostLayout() }, release);
+  preflightNewCluster(
+    { ...workspace, report: withSay(workspace.report, () => {}), layout: workspace.runtime.layout.hostLayout() },
+    release,
+  );
 
 /** @throws WizardError `host-failed` */
 export async function startPortalUnit(workspace: Workspace, member: Member): Promise<void> {

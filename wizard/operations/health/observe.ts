@@ -41,8 +41,7 @@ export const observeHealth = (workspace: Workspace, depth: HealthDepth): Promise
 
 async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
   // Logins to hosts would report their progress.
-  const { say, progress } = silentReporter;
-  const workspace: Workspace = { ...given, report: silentReporter, say, progress };
+  const workspace: Workspace = { ...given, report: silentReporter };
   const { plan, dir, now, runtime, signal } = workspace;
   // Before any request: comparing thousands of client kits would use up its timeout.
   const files = await observeFiles(workspace).catch(asUnreadable);

@@ -11,6 +11,7 @@ import { deliverChanges } from '../../rollout/deliver.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { waitOptions } from '../../workspace/session.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
 import { applyPlanFiles } from '../plan-files.js';
@@ -64,8 +65,8 @@ async function refuseUnfinishedRecovery({ plan, dir, signal, runtime }: Workspac
 
 /** Adds the member to the cluster, and to the plan if that lacks it. The caller has checked its host and ports. */
 async function joinCluster(workspace: Workspace, member: Member, options: MembershipOptions): Promise<JoinOutcome> {
-  const { plan, dir, signal, say } = workspace;
-  await withRootClient(plan, dir, (client) => addLearner(client, member, workspace));
+  const { plan, dir, signal, report } = workspace;
+  await withRootClient(plan, dir, (client) => addLearner(client, member, waitOptions(workspace)));
   const next = plan.members.some(({ name }) => name === member.name)
     ? plan
     : await editPlan(dir, addMemberEdit(member));
@@ -73,7 +74,7 @@ async function joinCluster(workspace: Workspace, member: Member, options: Member
   await deployMembershipChange(await reopenWorkspace(workspace), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
-  say(`${member.name} has joined the cluster as a voter`);
+  report.say(`${member.name} has joined the cluster as a voter`);
   return 'voter';
 }
 

@@ -11,6 +11,7 @@ import { backupSettings, hasHostUpkeep } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { waitOptions } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { findRefusedEdits, throwRefusals } from '../edits/refusals.js';
 import { compareMemberLists } from '../member-state/unplanned.js';
@@ -85,7 +86,7 @@ export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
  * @throws WizardError `unhealthy` if the cluster would lose quorum · ClusterError
  */
 export function removeFromCluster(workspace: Workspace, name: string, asked: readonly Member[]): Promise<boolean> {
-  const { plan, dir, runtime, signal, progress } = workspace;
+  const { plan, dir, runtime, signal, report } = workspace;
   return withRootClient({ ...plan, members: asked }, dir, async (client) => {
     let wasLive = false;
     const has = async (): Promise<MemberInfo | undefined> => {
@@ -102,13 +103,13 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
           signal,
           startCommand: runtime.texts.start,
         });
-        progress(`removing ${name} from the cluster`);
+        report.progress(`removing ${name} from the cluster`);
         await forgetHostBackups(workspace, client, name);
         // Set before the request, because its response may be lost.
         wasLive = true;
         await client.memberRemove(live.id, { signal });
       },
-      workspace,
+      waitOptions(workspace),
     );
     return wasLive;
   });
@@ -131,12 +132,13 @@ function rejectMemberId(members: readonly MemberInfo[], typed: string): void {
 
 /** Starts members that are known to be stopped, and leaves them running. @throws WizardError like `up` */
 async function ensureQuorum(workspace: Workspace, leaving: string): Promise<void> {
-  const { plan, dir, runtime, signal, say } = workspace;
+  const { plan, dir, runtime, signal, report } = workspace;
   const stopped = await runtime.driver.stoppedMembers(dir);
   const needed = stopped.filter((name) => name !== leaving || plan.members.length === 1);
   if (needed.length === 0) return;
   const { absent } = await withRootClient(plan, dir, (client) => compareMemberLists(client, plan, signal));
   if (needed.every((name) => absent.includes(name))) return;
   const started = (await startCluster({ ...workspace, leaving })).started.map(({ name }) => name);
-  if (started.length > 0) say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
+  if (started.length > 0)
+    report.say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
 }

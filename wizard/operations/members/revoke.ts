@@ -55,10 +55,10 @@ export async function revokeMemberCertificates(
   if (spared.length > 0) {
     const owners = names.filter((name) => spared.some(({ subject }) => subject === name));
     const serials = spared.map(({ serial }) => serial);
-    workspace.say(
+    workspace.report.say(
       `the peer certificates on the abandoned hosts of ${owners.join(', ')} stay valid: ${serials.join(', ')}`,
     );
-    workspace.say(`revoke them with ${command('cert revoke')} once those hosts are wiped`);
+    workspace.report.say(`revoke them with ${command('cert revoke')} once those hosts are wiped`);
   }
   return { revoked, spared };
 }

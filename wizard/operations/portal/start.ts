@@ -20,8 +20,8 @@ export async function startPortalOnHost(session: Session, plan: Plan): Promise<v
   if (member === undefined || plan.portal === undefined || (await isPortalRunning(plan, session))) return;
   const layout = runtimeFor(plan).layout.hostLayout();
   await startPortalUnit(openWorkspace(session, plan), member);
-  session.progress('waiting for the portal');
-  if (await waitForPortal(plan, session)) return session.say(`started the portal on ${member.name}`);
+  session.report.progress('waiting for the portal');
+  if (await waitForPortal(plan, session)) return session.report.say(`started the portal on ${member.name}`);
   throw new WizardError('not-running', `the portal on ${member.name} does not respond at ${portalUrl(plan.portal)}`, {
     hint: `open port ${plan.portal.port} in its firewall or security group; its log on that host: journalctl --unit=${layout.prefix}-portal`,
   });
@@ -34,7 +34,7 @@ async function deployPortal(session: Session, plan: Plan): Promise<void> {
     members: plan.members.filter(({ name }) => name === plan.portal?.member),
     async review(rollout) {
       if (rollout.phases.flat().every(({ kind }) => kind === 'upload' || kind === 'verify')) return;
-      for (const line of rolloutLines(rollout)) session.say(line);
+      for (const line of rolloutLines(rollout)) session.report.say(line);
       if (!(await session.confirm('That host has other pending changes. Run all these steps?')))
         throw new WizardError('cancelled', 'no host was changed');
     },
@@ -45,7 +45,7 @@ async function deployPortal(session: Session, plan: Plan): Promise<void> {
 
 /** Returns once it responds. @throws WizardError `not-running`, and like `deploy` */
 export async function startPortal(session: Session, plan: Plan, portal: PortalSettings): Promise<void> {
-  session.progress('starting the portal');
+  session.report.progress('starting the portal');
   if (portal.member !== undefined) await deployPortal(session, plan);
   else await withLock(session.dir, session, () => startBackgroundPortal(plan, session));
   session.report.done(`the portal is running at ${portalUrl(portal)}`);

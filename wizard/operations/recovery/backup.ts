@@ -90,8 +90,8 @@ async function listBackups(folder: string, cluster: string): Promise<readonly Ba
     .sort((a, b) => b.savedAt - a.savedAt);
 }
 
-const warnOfForeignBackup = ({ plan, say }: Workspace, { path }: BackupFile): void =>
-  say(`warning: passed over ${basename(path)}: it is from another cluster named ${plan.cluster.name}`);
+const warnOfForeignBackup = ({ plan, report }: Workspace, { path }: BackupFile): void =>
+  report.say(`warning: passed over ${basename(path)}: it is from another cluster named ${plan.cluster.name}`);
 
 /** Reports the backups that it leaves out. */
 async function readOlderBackups(
@@ -99,15 +99,15 @@ async function readOlderBackups(
   files: readonly BackupFile[],
   identity: AgeIdentity | undefined,
 ): Promise<readonly BackupFacts[]> {
-  const { dir, signal, say, progress } = workspace;
+  const { dir, signal, report } = workspace;
   const found: BackupFacts[] = [];
   let bytes = 0;
   for (const [index, file] of files.entries()) {
     if (index >= maxCompared || bytes >= maxComparedBytes) {
-      say(`did not compare ${pluralize(files.length - index, 'older backup')}, up to ${basename(file.path)}`);
+      report.say(`did not compare ${pluralize(files.length - index, 'older backup')}, up to ${basename(file.path)}`);
       break;
     }
-    progress(`comparing ${basename(file.path)}`);
+    report.progress(`comparing ${basename(file.path)}`);
     try {
       const local = await fetchBackup(workspace, file.path);
       bytes += (await stat(local)).size;
@@ -117,7 +117,7 @@ async function readOlderBackups(
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof Error && 'code' in error)) throw error;
-      say(`warning: not compared: ${error.message.replace(decryptedPath(dir), file.path)}`);
+      report.say(`warning: not compared: ${error.message.replace(decryptedPath(dir), file.path)}`);
     }
   }
   return found;
@@ -169,7 +169,7 @@ async function chooseMostRecent(
   onHosts: readonly BackupFile[],
   identity: AgeIdentity | undefined,
 ): Promise<string> {
-  const { plan, dir, now, say } = workspace;
+  const { plan, dir, now, report } = workspace;
   const files = latestFirst([...(await listBackups(folder, plan.cluster.name)), ...onHosts]);
   const [first] = files;
   if (first === undefined) throw noBackup(workspace, folder);
@@ -186,7 +186,7 @@ async function chooseMostRecent(
     });
   }
   for (const { backup, reason } of choice.passedOver)
-    say(`warning: passed over ${describe(backup)}: ${reasons[reason]}`);
+    report.say(`warning: passed over ${describe(backup)}: ${reasons[reason]}`);
   return choice.backup.path;
 }
 

@@ -32,13 +32,13 @@ export async function findExpiredCertificates(
 }
 
 export async function renewDueCertificates(workspace: Workspace): Promise<void> {
-  const { plan, dir, now, say } = workspace;
+  const { plan, dir, now, report } = workspace;
   const held = filterDueForRenewal(await readManagedCertificates(plan, dir, now()));
   await renewManagedCertificates({ ...workspace, held, days: undefined, newKey: false, progress: () => {} });
   const names = held.map(({ name }) => name);
   const users = kitUsersOf(plan).flatMap(({ name }) => (names.includes(name) ? [name] : []));
-  if (names.length > 0) say(`renewed ${names.join(', ')}`);
-  if (users.length > 0) say(`send the new client kits in users/ to: ${users.join(', ')}`);
+  if (names.length > 0) report.say(`renewed ${names.join(', ')}`);
+  if (users.length > 0) report.say(`send the new client kits in users/ to: ${users.join(', ')}`);
 }
 
 /** For a long-lived cluster, in which no timer renews it. A failure is a warning: the command may not need the kit. */
@@ -52,7 +52,7 @@ export async function renewRootKit(session: Session): Promise<void> {
       const held = filterDueForRenewal(await readCertificates(listed, dir, now()));
       if (held.length === 0) return;
       await renewManagedCertificates({ ...session, held, days: undefined, newKey: false, progress: () => {} });
-      session.say("renewed root's client kit, which had expired");
+      session.report.say("renewed root's client kit, which had expired");
     });
   } catch (error) {
     const isExpected = error instanceof PkiError || (error instanceof WizardError && error.code !== 'cancelled');

@@ -100,13 +100,13 @@ export class MemberSteps {
 
   /** Copies the data of stopped members to DIR/retired. @returns the copy of `kept` @throws WizardError `unhealthy` if one is ahead of `kept` */
   async saveData(names: readonly string[], kept: string): Promise<string> {
-    const { engine, say } = this.#workspace;
+    const { engine, report } = this.#workspace;
     const parent = await newCopyFolder(this.#workspace);
     const logs = await mapConcurrent(names, async (name) => {
       await this.copyData(name, join(parent, name));
       return { name, last: (await engine.lastEntry(join(parent, name))) ?? { term: 0, index: 0 } };
     });
-    say(`saved the data of ${names.join(', ')} in ${parent}`);
+    report.say(`saved the data of ${names.join(', ')} in ${parent}`);
     const own = logs.find(({ name }) => name === kept);
     const ahead = logs.find(({ last }) => own !== undefined && compareLogs(last, own.last) > 0);
     if (ahead !== undefined)

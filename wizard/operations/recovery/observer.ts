@@ -101,7 +101,7 @@ export class ClusterObserver {
   }
 
   async #settledClusters(): Promise<readonly LiveCluster[]> {
-    const { signal, progress } = this.#workspace;
+    const { signal, report } = this.#workspace;
     const { members } = this.#inspection;
     const running = members.filter(
       ({ isRunning, state, why }) => isRunning && state === 'present' && why === undefined,
@@ -114,7 +114,7 @@ export class ClusterObserver {
       // While the leader changes, the members of one cluster name different ones.
       const isSettled = serving.length === 1 || (serving.length === 0 && !mayHaveQuorum);
       if (isSettled || performance.now() > deadline) return clusters;
-      progress('waiting for a leader');
+      report.progress('waiting for a leader');
       await delay(pollMs, undefined, { signal });
     }
   }
@@ -132,10 +132,10 @@ export class ClusterObserver {
   }
 
   async #withData(member: MemberState): Promise<MemberState> {
-    const { plan, signal, progress } = this.#workspace;
+    const { plan, signal, report } = this.#workspace;
     const { data } = this.#inspection;
     assert(data, 'the data of unmanaged members is not read');
-    progress(`reading the data of ${member.name}`);
+    report.progress(`reading the data of ${member.name}`);
     try {
       const stored = await readStoredData(this.#workspace, (folder) => data.copy(member.name, folder));
       const known = [...plan.members, ...this.#otherAddresses].map(clientUrl);

@@ -14,6 +14,7 @@ import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
 import { rebuildStateSection } from '../../workspace/rebuild-record.js';
 import { readRestoreRecord, recordRollback, writeRestoreRecord } from '../../workspace/restore-record.js';
+import { waitOptions } from '../../workspace/session.js';
 import { copyStagedData, deleteRestoredData, isReplacingData } from '../../workspace/staged-data.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import type { MembershipOptions } from '../members/add.js';
@@ -130,7 +131,9 @@ export class RecoveryRunner {
       case 'remove-member':
         return this.#remove(this.#named(step.members));
       case 'remove-learner':
-        return withRootClient(this.#servingPlan(), dir, (client) => removeLearners(client, step.peerUrls, workspace));
+        return withRootClient(this.#servingPlan(), dir, (client) =>
+          removeLearners(client, step.peerUrls, waitOptions(workspace)),
+        );
       case 'uninstall':
         return this.#uninstall(this.#named(step.members));
       case 'uninstall-abandoned':
@@ -159,7 +162,7 @@ export class RecoveryRunner {
   }
 
   async #changeMembers(step: RecoveryStep): Promise<void> {
-    const { plan, dir, say } = this.#workspace;
+    const { plan, dir, report } = this.#workspace;
     const { kind, members: names } = step;
     // An interrupted membership change may have left a member without its files.
     const needsFiles = kind === 'install' || (kind === 'upload-certificates' && (await lacksMemberFiles(dir, names)));
@@ -177,7 +180,7 @@ export class RecoveryRunner {
         await recordRollback(dir, step.mustRaiseRevision);
         await members.run(names, { kind, patch: this.#logPatch });
         await this.#verify(members, names);
-        return say(`created a new cluster from the data of ${names.join()}`);
+        return report.say(`created a new cluster from the data of ${names.join()}`);
       case 'replace-data':
         await members.run(names, { kind: 'stop' }, 'data');
         this.#unstage = undefined;
@@ -189,10 +192,10 @@ export class RecoveryRunner {
         return members.run(names, { kind, initialCluster: this.#initialCluster });
       case 'verify':
         await this.#verify(members, names);
-        return say(`started ${names.join(', ')}`);
+        return report.say(`started ${names.join(', ')}`);
       case 'promote':
         await members.run(names, { kind });
-        return say(`${names.join(', ')} has joined the cluster as a voter`);
+        return report.say(`${names.join(', ')} has joined the cluster as a voter`);
       case 'stop':
       case 'archive-data':
         for (const name of names) this.#serving.delete(name);
@@ -219,7 +222,7 @@ export class RecoveryRunner {
     const { dir, signal } = this.#workspace;
     await withRootClient(this.#servingPlan(), dir, async (client) => {
       for (const member of members) {
-        await addLearner(client, member, this.#workspace);
+        await addLearner(client, member, waitOptions(this.#workspace));
         this.#initialCluster = initialClusterFor(member, await client.memberList({ signal }));
       }
     });
@@ -237,10 +240,10 @@ export class RecoveryRunner {
   }
 
   async #stage(source: DataSource): Promise<void> {
-    const { dir, signal, progress } = this.#workspace;
+    const { dir, signal, report } = this.#workspace;
     const before = await readRestoreRecord(dir);
     const stage = async (snapshot: SnapshotFile): Promise<void> => {
-      progress('restoring');
+      report.progress('restoring');
       const result = await stageRestore((await this.#target()).plan, { ...snapshot, dir, signal, progress: () => {} });
       this.#unstage = () => writeRestoreRecord(dir, before).then(() => deleteRestoredData(dir));
       this.#options.onRestored(result);
@@ -257,7 +260,7 @@ export class RecoveryRunner {
       const { name } = member;
       this.#serving.delete(name);
       if (await removeFromCluster(this.#workspace, name, this.#servingPlan().members))
-        this.#workspace.say(`removed ${name} from the cluster`);
+        this.#workspace.report.say(`removed ${name} from the cluster`);
     }
   }
 

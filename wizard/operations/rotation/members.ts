@@ -21,7 +21,7 @@ export async function waitForReload(
   workspace: Workspace,
   hasLoaded: (member: Member) => Promise<boolean>,
 ): Promise<void> {
-  const { plan, dir, runtime, progress, signal } = workspace;
+  const { plan, dir, runtime, signal, report } = workspace;
   const stopped = await runtime.driver.stoppedMembers(dir);
   if (stopped.length === plan.members.length) return;
   if (stopped.length > 0) {
@@ -44,17 +44,17 @@ export async function waitForReload(
       const hint = runtime.texts.reloadHint.replace('DIR/', () => `${quoteShellIfNeeded(dir)}/`);
       throw new WizardError('rotation', what, { names, hint });
     }
-    progress(`waiting for ${names}`);
+    report.progress(`waiting for ${names}`);
     await delay(pollMs, undefined, { signal });
   }
 }
 
 /** etcd checks revocations only for new connections, and is not restarted for a CA under the same root. */
 export async function closeOldConnections(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, say } = workspace;
+  const { plan, dir, runtime, report } = workspace;
   if (engineFor(plan).closesRevokedConnections) return;
   if ((await runtime.driver.isManaged(dir)) && (await restartMembers(workspace))) return;
-  say('warning: restart the members one at a time: etcd keeps connections that were opened with the old CA');
+  report.say('warning: restart the members one at a time: etcd keeps connections that were opened with the old CA');
 }
 
 /**
@@ -62,11 +62,11 @@ export async function closeOldConnections(workspace: Workspace): Promise<void> {
  * @throws WizardError `rotation`
  */
 export async function requirePeerDomainRolledOut(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, say } = workspace;
+  const { plan, dir, runtime, report } = workspace;
   if (!engineFor(plan).needsPeerName || permitsName(certificatesOf(await readSigningCa(dir)), peerName)) return;
   const rollout = await deliverChanges(workspace, ['certificates']);
   const what = 'the new CA needs all members to run with pki.peerDomain';
-  if (rollout === undefined) return say(`warning: ${what}`);
+  if (rollout === undefined) return report.say(`warning: ${what}`);
   if (!rollout.deferred.some(({ step }) => step.scope === 'settings')) return;
   const hint = `${runtime.texts.start}, then run the same command again`;
   throw new WizardError('rotation', `${what}, but some have pending settings`, { hint });

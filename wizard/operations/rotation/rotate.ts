@@ -66,7 +66,7 @@ export const runCaRotation = (options: RotateOptions): Promise<boolean> =>
   withLock(options.dir, options, () => takeStages(options));
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
-  const { dir, finish, supplied, say } = options;
+  const { dir, finish, supplied, report } = options;
   options.runtime.driver.requireOwnMembers('replace their CA');
   await requireCa(options.plan, dir);
   await requirePeerDomainKept(options.plan, dir);
@@ -74,13 +74,13 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   await resumeRestart(options);
   const found = await readRotationStage(dir);
   if (found === 'none' && finish && supplied === undefined && !(await rotationReplacesKeys(dir))) {
-    say(`the CA is not being replaced; ${command('cert rotate-ca')} starts that`);
+    report.say(`the CA is not being replaced; ${command('cert rotate-ca')} starts that`);
     return true;
   }
   const isNewLeak = options.newKeys && !(await rotationReplacesKeys(dir));
   const hasLeaked = isNewLeak || (await hasCaMarker(dir, pkiFolder, 'leaked'));
   if (found === 'none' && !hasLeaked && supplied !== undefined && (await hasCa(dir, pkiFolder, supplied))) {
-    say(`${supplied.certificates[0].commonName} is already the CA`);
+    report.say(`${supplied.certificates[0].commonName} is already the CA`);
     return true;
   }
   const needsCa = found === 'both-trusted' ? isNewLeak : found === 'none' || hasLeaked;
@@ -98,7 +98,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   const stage = await readRotationStage(dir);
   const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
   if (!kitsExist) {
-    if (installNextCa !== undefined) for (const line of await installAndTest(options, installNextCa)) say(line);
+    if (installNextCa !== undefined) for (const line of await installAndTest(options, installNextCa)) report.say(line);
     await activateNext(options);
   }
   const isOldValid = (await validOf(options, await outgoingCaFolders(dir))).length > 0;
@@ -165,17 +165,17 @@ async function validOf(options: Workspace, folders: readonly string[]): Promise<
 
 /** Makes the new CA the signing one, once all members trust it. An invalid CA is replaced at once, because no connection works. */
 async function activateNext(options: RotateOptions): Promise<void> {
-  const { plan, dir, say } = options;
+  const { plan, dir, report } = options;
   const why = await invalidity(options, pkiFolder);
   if (why === undefined) {
     await updateFiles(options);
     await untilAllTrusted(options);
-    say('both CAs are trusted');
+    report.say('both CAs are trusted');
     await writeCaMarker(dir, await serverCaFolder(dir), 'signs-servers');
   } else if (!options.runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: `${command('down')}, then run the same command again` });
-  } else say(`the old CA ${why}: replacing it in one step`);
+  } else report.say(`the old CA ${why}: replacing it in one step`);
   await options.syncPortal();
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
   // Before the CAs are swapped, so that a repeated command does not change passwords that users have received.
@@ -185,7 +185,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
 
 /** Gives clients certificates of the new CA. @param reachable false if the old CA is invalid, so that members cannot be asked */
 async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
-  const { plan, dir, signal, say } = options;
+  const { plan, dir, signal, report } = options;
   const newKeys = await rotationReplacesKeys(dir);
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, false);
   const steps = await updateFiles(options);
@@ -193,18 +193,18 @@ async function replaceKits(options: RotateOptions, reachable: boolean): Promise<
   const isRunning = reachable && !(await isStopped(plan, dir));
   if (isRunning) {
     await untilAllTrusted(options);
-    if (newKeys) for (const line of await setPasswords(plan, dir, signal)) say(line);
+    if (newKeys) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
   }
   await options.syncPortal();
   if (isRunning) await republishEndDates(plan, dir);
   const whose =
     (await serverCaFolder(dir)) === pkiFolder ? 'all certificates of the plan' : 'the client certificates of the plan';
-  say(`the new CA has signed ${whose}${replacedText(steps)}`);
+  report.say(`the new CA has signed ${whose}${replacedText(steps)}`);
 }
 
 /** Gives members certificates of the new CA. From then on, clients that do not trust it cannot connect. */
 async function switchMembers(options: RotateOptions): Promise<void> {
-  const { plan, dir, now, signal, say } = options;
+  const { plan, dir, now, signal, report } = options;
   const isRunning = !(await isStopped(plan, dir));
   if (isRunning) await refuseRevokedMembers(options);
   if (isRunning) await requirePeerDomainRolledOut(options);
@@ -216,7 +216,7 @@ async function switchMembers(options: RotateOptions): Promise<void> {
     const probe = await issueProbeCertificate(options, pkiFolder, now());
     await waitForReload(options, (member) => servesCertificatesFromCa(member, pem, probe, signal));
   }
-  say(`the members have certificates of the new CA${replacedText(steps)}`);
+  report.say(`the members have certificates of the new CA${replacedText(steps)}`);
 }
 
 /** A rotation does not replace revoked certificates, so such a member would never switch. */
@@ -231,7 +231,7 @@ async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<
 
 /** Makes members and kits stop trusting the CA in pki-dropped, and retires it. */
 export async function dropCa(options: Workspace): Promise<void> {
-  const { plan, dir, now, signal, say } = options;
+  const { plan, dir, now, signal, report } = options;
   const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   const revoked = await revokeReplacedCas(options);
   if (!(await hasCaMarker(dir, droppedPkiFolder, 'cancelled'))) await forgetAdoptedCa(dir);
@@ -245,14 +245,14 @@ export async function dropCa(options: Workspace): Promise<void> {
     });
     if (revoked.includes(droppedPkiFolder)) await closeOldConnections(options);
     // Until now, the holder of the leaked keys could have changed the passwords.
-    if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
+    if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
   }
   for (const folder of interim) await retire(dir, folder);
   const which = (await hasCaMarker(dir, droppedPkiFolder, 'cancelled')) ? 'new' : 'old';
   const retired = await retire(dir, droppedPkiFolder);
-  say(`the ${which} CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
+  report.say(`the ${which} CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
   if (revoked.includes(droppedPkiFolder))
-    say(
+    report.say(
       `ask the root's owner to revoke the ${which} CA: members reject it, but clients and other systems that trust the root do not`,
     );
 }
@@ -268,17 +268,9 @@ async function retire(dir: string, folder: string): Promise<string> {
   return retired;
 }
 
-async function updateFiles({
-  plan,
-  dir,
-  now,
-  passphrases,
-  signal,
-  say,
-  progress,
-}: Workspace): Promise<readonly ApplyStep[]> {
-  const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
-  return applyArtifacts({ plan, dir, now, passphrases, signal, say, progress: report, keepUserFiles: true });
+async function updateFiles({ plan, dir, now, passphrases, signal, report }: Workspace): Promise<readonly ApplyStep[]> {
+  const progress = (done: number, all: number): void => report.progress(`[${done}/${all}] files`);
+  return applyArtifacts({ plan, dir, now, passphrases, signal, say: report.say, progress, keepUserFiles: true });
 }
 
 function replacedText(steps: readonly ApplyStep[]): string {

@@ -55,11 +55,11 @@ async function absorb(session: Session, kept: Version, others: readonly Version[
   for (const { folder, name, lineage } of others) {
     serials.push(await mergeRevocations(session, folder, kept.folder));
     if (compareCopies(lineage, kept.lineage) !== 'diverged') continue;
-    session.say(
+    session.report.say(
       `warning: passed over ${name}: it has diverged from ${kept.name}. Its certificate revocations are kept; repeat its other changes`,
     );
     for (const user of await mergeRemovedUsers(folder, kept.folder))
-      session.say(
+      session.report.say(
         `warning: it had removed the user ${user}, who is still in the plan: ${command('user remove', user)}`,
       );
   }

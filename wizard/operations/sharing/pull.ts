@@ -34,7 +34,7 @@ const maxDivergedCopies = 8;
 
 /** @param place a copy, or a folder that has some @throws WizardError `files-refused` */
 export async function findLatestDirCopies(
-  { say }: Pick<Session, 'say'>,
+  { report }: Pick<Session, 'report'>,
   place: string,
   fingerprints: readonly string[],
   where = place,
@@ -67,7 +67,7 @@ export async function findLatestDirCopies(
     return refuse(`${where} has too many copies that have diverged`, 'name one with --from or --host');
   const untrusted = signed.find(({ header }) => header.cluster === newest.cluster && header.sequence > newest.sequence);
   if (untrusted !== undefined && !own.includes(untrusted))
-    say(
+    report.say(
       `warning: passed over ${describeDirCopy(untrusted.header)}: it does not have your fingerprint; ask another administrator whether the signing key was replaced`,
     );
   // Never fall back to an older copy: it may have users who were removed since.
@@ -106,7 +106,7 @@ export async function fetchLatestDirCopies(
     for (const [at, host] of hosts.entries())
       await fetch(host, at).catch((error: unknown) => failures.push(asHostError(error)));
     if (failures.length === hosts.length) throw failures[0];
-    for (const { message } of failures) session.say(`warning: ${message}`);
+    for (const { message } of failures) session.report.say(`warning: ${message}`);
     return await findLatestDirCopies(session, folder, fingerprints, hosts.map(({ name }) => name).join(', '));
   } finally {
     await rm(folder, { recursive: true });

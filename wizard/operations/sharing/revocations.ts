@@ -17,7 +17,7 @@ interface Revocations {
 }
 
 /** A pull also repairs a DIR whose ledger is missing or damaged. Its CRL then has the serials. */
-async function readRevocations(dir: string, { now, say }: Session): Promise<Revocations> {
+async function readRevocations(dir: string, { now, report }: Session): Promise<Revocations> {
   if (!(await pathExists(join(dir, pkiFolder)))) return { entries: new Map(), crlNumber: 0 };
   try {
     return await withDirLedgers({ dir }, (ledgers) => ({
@@ -27,7 +27,7 @@ async function readRevocations(dir: string, { now, say }: Session): Promise<Revo
   } catch (error) {
     if (!(error instanceof PkiError)) throw error;
     const crl = await readCrlSummary(join(dir, pkiFolder, authorityFiles.crlDer)).catch(() => undefined);
-    if (crl === undefined) say(`warning: the revocations in ${dir} can't be read: ${error.message}`);
+    if (crl === undefined) report.say(`warning: the revocations in ${dir} can't be read: ${error.message}`);
     const entry = { at: now().toISOString(), reason: 'unspecified', by: 'quorate pull' } as const;
     return {
       entries: new Map([...(crl?.serials ?? [])].map((serial) => [serial, entry])),

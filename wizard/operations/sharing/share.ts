@@ -95,7 +95,7 @@ export async function checkForNewerCopy(session: Session, plan: Plan): Promise<F
 
 /** Stores a new copy if DIR has changed, and otherwise the last one on hosts that lack it. */
 async function storeCopy(session: Session, plan: Plan, recipients: readonly string[]): Promise<void> {
-  const { dir, now, say } = session;
+  const { dir, now, report } = session;
   const isFirst = (await signingKeyFingerprint(dir)) === undefined;
   const key = await ensureSigningKey(dir, plan.pki.keyType);
   const hosts = await hostsOf(session, plan);
@@ -127,17 +127,17 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
     key,
   );
   if (isFirst)
-    say(
+    report.say(
       `every administrator needs the fingerprint of the copies of DIR for quorate pull; add this line to your age key file:\n# ${plan.cluster.name} ${await signingKeyFingerprint(dir)}`,
     );
   const failures = (await hosts?.storeCopy(copy, lacking)) ?? [];
   if (hosts !== undefined && headers.size === 0)
-    say('warning: the copy of DIR was not stored on any host; the next command that reaches a host uploads it');
+    report.say('warning: the copy of DIR was not stored on any host; the next command that reaches a host uploads it');
   if (backupSettings(plan).folder === undefined) await ensureFolder(dirname(path));
   await replaceFile(path, copy, privateMode);
   const [first] = failures;
   if (first !== undefined && failures.length === headers.size) throw first;
-  for (const { message } of failures) say(`warning: the copy of DIR was not stored: ${message}`);
+  for (const { message } of failures) report.say(`warning: the copy of DIR was not stored: ${message}`);
 }
 
 /** @throws WizardError `busy`, `stale-dir`, and what `run` throws */
@@ -147,7 +147,7 @@ export async function withSharedDir<Result>(
   { command: commandName, isDeployment, isReadOnly, readPlan }: SharingOptions,
   run: () => Promise<Result>,
 ): Promise<Result> {
-  const { dir, signal, say } = session;
+  const { dir, signal, report } = session;
   const hosts = await hostsOf(session, plan, isDeployment);
   const change = async (): Promise<Result> => {
     if (hosts !== undefined) await refuseStale(dir, hosts);
@@ -162,7 +162,7 @@ export async function withSharedDir<Result>(
       // Also after a failure, since a revocation may have been recorded. But neither an outdated DIR nor a refused
       // plan may replace the newest copy.
       if (!(error instanceof WizardError && error.code === 'stale-dir') && !isRefusedEdit(error))
-        await store().catch(({ message }: Error) => say(`warning: the copy of DIR was not stored: ${message}`));
+        await store().catch(({ message }: Error) => report.say(`warning: the copy of DIR was not stored: ${message}`));
       throw error;
     });
     await store().catch((cause: Error) => {

@@ -8,6 +8,7 @@ import { deliverChanges } from '../../rollout/deliver.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../rollout/rollout.js';
 import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
+import { waitOptions } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { withoutMembers } from '../member-state/added.js';
@@ -52,7 +53,7 @@ export async function joinAddedMembers(
 async function joinOne(workspace: Workspace, member: Member, release: ReleaseOptions): Promise<Join> {
   const { plan, dir, signal, report } = workspace;
   const initialCluster = await withRootClient(withoutMembers(workspace, [member]).plan, dir, async (client) => {
-    await addLearner(client, member, workspace);
+    await addLearner(client, member, waitOptions(workspace));
     return initialClusterFor(member, await client.memberList({ signal }));
   });
   const members = plan.members.map((each) => (each.name === member.name ? member : each));
@@ -64,7 +65,7 @@ async function joinOne(workspace: Workspace, member: Member, release: ReleaseOpt
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
   const error = incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed));
   if (error !== undefined) throw error;
-  await withRootClient(plan, dir, (client) => promoteLearner(client, member, workspace));
+  await withRootClient(plan, dir, (client) => promoteLearner(client, member, waitOptions(workspace)));
   report.done(`${member.name} has joined the cluster as a voter`);
   return { ...rollout, driver };
 }

@@ -83,12 +83,12 @@ const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({
 /** @param plan with the present addresses of members that will be moved */
 async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
-  const { dir, signal, progress } = options;
+  const { dir, signal, report } = options;
   const idle = await idleMembers(plan, dir);
   const faults = await findStartupFaults(options, idle);
   const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
   if (signal.aborted) throw cancelled();
-  progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
+  report.progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
   const driver = new LocalDriver(options, plan, { members: sound, scopes: new Set(['settings']) });
   try {
     await driver.perform(sound.map(({ name }) => ({ kind: 'start', member: name, scope: 'settings' })));

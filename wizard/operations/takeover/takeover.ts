@@ -16,6 +16,7 @@ import { withDirLedger } from '../../workspace/authority.js';
 import type { PlanEdit } from '../../workspace/plan-store.js';
 import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Reporter } from '../../workspace/session.js';
+import { withSay } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Deployment, DeployOptions } from '../deploy/deploy.js';
@@ -99,12 +100,16 @@ export async function deployWithTakeover(workspace: Workspace, options: DeployOp
   // Both runs have the same preflight warnings.
   const said = new Set<string>();
   const sayOnce = (line: string): void => {
-    if (!said.has(line)) workspace.say(line);
+    if (!said.has(line)) workspace.report.say(line);
     said.add(line);
   };
   const run = (plan: Plan, overrides: Pick<DeployOptions, 'dryRun' | 'review'>): Promise<Deployment> => {
     const members = plan.members.filter(({ name }) => options.members.some((member) => member.name === name));
-    return deploy(openWorkspace({ ...workspace, say: sayOnce }, plan), { ...options, ...overrides, members });
+    return deploy(openWorkspace({ ...workspace, report: withSay(workspace.report, sayOnce) }, plan), {
+      ...options,
+      ...overrides,
+      members,
+    });
   };
   const preview = await run(await previewPlanEdit(dir, takeover.edit), { dryRun: true });
   if (options.dryRun === true) return preview;

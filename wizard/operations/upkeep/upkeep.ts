@@ -58,7 +58,7 @@ export async function runUpkeep(
       },
       warn: (text) => {
         warnings.push(text);
-        context.say(`warning: ${text}`);
+        context.report.say(`warning: ${text}`);
       },
       failed: (error) => {
         errors.push(error instanceof Error ? error.message : String(error));

@@ -113,7 +113,7 @@ export class HostDriver implements RolloutDriver {
   }
 
   async preflight({ names, joining, versions }: PreflightContext): Promise<void> {
-    const { plan, dir, layout, say } = this.#context;
+    const { plan, dir, layout, report } = this.#context;
     const targets = names.map((name) => this.#target(name));
     const arriving = targets
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
@@ -136,7 +136,7 @@ export class HostDriver implements RolloutDriver {
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
       ...(lacksAddress ? [] : ofNetwork),
     ]);
-    for (const warning of new Set(checks.flatMap(hostWarnings))) say(`warning: ${warning}`);
+    for (const warning of new Set(checks.flatMap(hostWarnings))) report.say(`warning: ${warning}`);
     const deployed = await deployedMembers(dir);
     // During a take-over the data is still in its old folder.
     const lost = targets.filter(
@@ -200,7 +200,7 @@ export class HostDriver implements RolloutDriver {
   }
 
   async explain(names: readonly string[]): Promise<string | undefined> {
-    const { say } = this.#context;
+    const { report } = this.#context;
     let hint: string | undefined;
     for (const name of names) {
       const log = await this.#target(name)
@@ -209,10 +209,10 @@ export class HostDriver implements RolloutDriver {
           (text) => `ends with:\n${text}`,
           (error: Error) => `can't be read: ${error.message.replace(`${name}: `, '')}`,
         );
-      say(`the log of ${name} ${log}`.trimEnd());
+      report.say(`the log of ${name} ${log}`.trimEnd());
       // A stack trace may have pushed the error out of those lines.
       const reason = await readExitReason(this.#target(name).host).catch(() => undefined);
-      if (reason !== undefined) say(`${name} last exited with: ${reason.text}`);
+      if (reason !== undefined) report.say(`${name} last exited with: ${reason.text}`);
       const remedy = reason && hostRemedy(reason);
       hint ??= remedy && `on the host of ${name}, ${remedy}; then run the same command again`;
       if (names.length === 1 && this.#context.plan.members.length > 1 && mentionsOtherCluster(log))
@@ -225,7 +225,7 @@ export class HostDriver implements RolloutDriver {
       );
     const findings = await inspectAgain().catch(asHostError);
     if (findings instanceof WizardError) return hint;
-    for (const { member, what } of findings) say(`${member}: ${what}`);
+    for (const { member, what } of findings) report.say(`${member}: ${what}`);
     return hint ?? findings[0]?.hint;
   }
 
@@ -260,7 +260,7 @@ export class HostDriver implements RolloutDriver {
     await mapConcurrent(kept, async ({ member, host, facts }) => {
       if (parseHostFacts(await host.run('process')).invocation === facts.invocation) return;
       const log = await host.run('log');
-      this.#context.say(
+      this.#context.report.say(
         `warning: ${member.name} restarted unexpectedly during the deployment; its log ends with:\n${log}`.trimEnd(),
       );
     });

@@ -19,10 +19,7 @@ interface Identification {
 }
 
 /** @param mayAsk whether ssh and sudo may prompt */
-export async function identifyHosts(
-  context: Omit<HostContext, 'say' | 'progress'>,
-  mayAsk: boolean,
-): Promise<Identification> {
+export async function identifyHosts(context: Omit<HostContext, 'report'>, mayAsk: boolean): Promise<Identification> {
   const all = context.plan.members.map((member) => new Host(context, member));
   const failures = await connectAll(all, context.signal, mayAsk);
   const identify = async (host: Host) => ({

@@ -12,7 +12,7 @@ import { type HostFacts, parseHostFacts } from './facts.js';
 import type { DeploymentContext, FileContents } from './tree.js';
 
 /** The context of operations on hosts, which must run within `withSshPool`. */
-export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'say' | 'progress'> {}
+export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report'> {}
 
 /** What `run_action` in templates/host/common.sh accepts. */
 type ScriptAction =
@@ -69,7 +69,7 @@ export class Host {
   readonly #args: readonly string[];
   readonly #signal: AbortSignal;
 
-  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'say' | 'progress'>, member: Member) {
+  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'report'>, member: Member) {
     this.member = member;
     this.connection = connectionTo(plan, member, dir);
     this.#script = hostScript(layout.script);

@@ -44,7 +44,7 @@ export interface Inspection {
  * @param peers the hosts whose version an empty host gets; DIR has recorded the versions of the others
  */
 export function createReleaseResolver(context: HostContext, peers: readonly HostFacts[], options: ReleaseOptions = {}) {
-  const { dir, layout, signal, say, progress } = context;
+  const { dir, layout, signal, report } = context;
   const built = new Map<string, Promise<Release | undefined>>();
   const build = async (architecture: string, isEmpty: boolean): Promise<Release | undefined> => {
     const versions = [
@@ -57,8 +57,8 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
       peerVersions: isEmpty ? versions : undefined,
       hasUnrecordedVersion: await hasUnrecordedRelease(dir),
       signal,
-      say,
-      progress,
+      say: report.say,
+      progress: report.progress,
     });
   };
   const releaseFor = (architecture: string, isEmpty: boolean): Promise<Release | undefined> => {
@@ -83,9 +83,9 @@ function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): M
 
 /** @throws WizardError `stale-dir` */
 export async function inspectHosts(context: HostContext, request: RolloutRequest): Promise<Inspection> {
-  const { plan, dir, layout, signal, say, progress } = context;
+  const { plan, dir, layout, signal, report } = context;
   const { scopes, restore, isDeployment } = request;
-  progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
+  report.progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
   const hosts = request.members.map((member) => new Host(context, member));
   const failures = await connectAll(hosts, signal);
   const answers = await mapConcurrent(hosts, async (host) => {
@@ -136,7 +136,13 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     const needsTools = files.has(layout.portalUnit) || files.has(layout.upkeepTimer);
     const wantedTools =
       needsRelease && needsTools
-        ? await layout.toolsRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
+        ? await layout.toolsRelease?.({
+            ...request.release,
+            architecture: facts.architecture,
+            signal,
+            say: report.say,
+            progress: report.progress,
+          })
         : undefined;
     const toolsRelease = wantedTools?.id === facts.toolsRelease ? undefined : wantedTools;
     // The planner treats the tools release as a file that needs no restart. It is installed and removed with the units

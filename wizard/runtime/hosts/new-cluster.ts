@@ -39,7 +39,13 @@ export async function preflightNewCluster(context: HostContext, options: Release
     return checkHost(check).map((finding) => ({ ...finding, member: label(host) }));
   });
   for (const architecture of new Set(inspected.map(({ facts }) => facts.architecture)))
-    await layout.toolsRelease?.({ ...options, architecture, signal, say: context.say, progress: context.progress });
+    await layout.toolsRelease?.({
+      ...options,
+      architecture,
+      signal,
+      say: context.report.say,
+      progress: context.report.progress,
+    });
   throwFindings([
     ...findings.flat(),
     ...(await checkNetwork(

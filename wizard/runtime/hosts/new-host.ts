@@ -4,6 +4,7 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import { withDirLedger } from '../../workspace/authority.js';
+import { withSay } from '../../workspace/session.js';
 import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
 import { detectConflicts, rejectConflicts } from './conflicts.js';
 import type { HostFacts } from './facts.js';
@@ -18,7 +19,7 @@ import { checkNetwork, probeHost, throwFindings } from './preflight.js';
  * @throws WizardError `host-failed`, `host-unfit` · ClusterError
  */
 export async function prepareNewHost(context: HostContext, member: Member, options: ReleaseOptions): Promise<void> {
-  const { plan, layout, signal, say } = context;
+  const { plan, layout, signal, report } = context;
   const host = new Host(context, member);
   await connectAllOrThrow([host], signal);
   let facts = await host.inspect();
@@ -28,7 +29,7 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
     await connectAllOrThrow([formerHost], signal);
     await formerHost.run('remove');
     if (facts.data.length > 0) await formerHost.run('archive_data');
-    say(
+    report.say(
       `${member.host}: uninstalled the former member ${former.name}, whose data is kept in ${layout.dataFolder(member)}/retired-*`,
     );
     facts = await host.inspect();
@@ -45,7 +46,7 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
   const release = keepsRelease
     ? undefined
     : await createReleaseResolver(
-        { ...context, say: () => {} },
+        { ...context, report: withSay(report, () => {}) },
         peers.map((peer) => peer.facts),
         options,
       )(facts);

@@ -63,12 +63,12 @@ export async function uninstallMembers(
 
 /** Uninstalls a member that has left the cluster. Its data stays. An unreachable host does not block the removal. */
 export async function clearHost(context: HostContext, member: Member): Promise<void> {
-  const { layout, say } = context;
+  const { layout, report } = context;
   try {
     await uninstallMembers(context, [member], { agree: async () => {}, agreeToLoseData: async () => false }, false);
-    say(`stopped ${member.name} on its host; its data is still in ${layout.dataFolder(member)} there`);
+    report.say(`stopped ${member.name} on its host; its data is still in ${layout.dataFolder(member)} there`);
   } catch (error) {
     if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;
-    say(`can't uninstall ${member.name} from its host: ${error.message}`);
+    report.say(`can't uninstall ${member.name} from its host: ${error.message}`);
   }
 }

@@ -20,7 +20,7 @@ const pollMs = 1000;
 
 /** Has to run within `withSshPool`. Hosts that do not respond are left out. */
 export function sharedHosts(context: HostContext): SharedHosts {
-  const { plan, signal, progress } = context;
+  const { plan, signal, report } = context;
   /** Sorted, so that two commands never deadlock. */
   async function reachable(own = signal): Promise<readonly Host[]> {
     const all = plan.members
@@ -53,7 +53,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
           const what = `${escapeInvisible(holder)} is changing the cluster`;
           if (performance.now() > deadline)
             throw new WizardError('busy', what, { hint: `wait until that has ended, then run ${command('pull')}` });
-          progress(`waiting: ${what}`);
+          report.progress(`waiting: ${what}`);
           await delay(pollMs, undefined, { signal });
         }
         held.push(host);

@@ -19,7 +19,7 @@ import type { DeployTarget } from './inspection.js';
  * @throws WizardError `host-unfit`
  */
 export async function checkTakeOver(
-  { plan, dir, signal, say }: HostContext,
+  { plan, dir, signal, report }: HostContext,
   all: readonly DeployTarget[],
 ): Promise<void> {
   // An adopted member that is not running was interrupted during its takeover, after passing these checks.
@@ -47,7 +47,7 @@ export async function checkTakeOver(
   for (const { member } of foreign) {
     const { error } = await requestHealth({ endpoint: { host: member.host, port: member.clientPort }, signal });
     if (error === undefined)
-      say(`warning: ${member.name} will reject clients without a certificate of its CA, which it accepts now`);
+      report.say(`warning: ${member.name} will reject clients without a certificate of its CA, which it accepts now`);
   }
 }
 

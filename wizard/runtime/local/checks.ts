@@ -13,7 +13,7 @@ import { ignoredSettingWarnings } from './ignored-settings.js';
 import { dataState } from './member-data.js';
 import { dataFault, tooFewMembersError } from './member-faults.js';
 
-export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> {
+export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly plan: Plan;
   /** A member that is not started because it is being removed. */
   readonly leaving?: string;
@@ -23,8 +23,6 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
   readonly newCluster?: boolean;
   /** Applies changes of users and roles. Otherwise that is done only for a new or restored cluster. */
   readonly appliesAccess?: boolean;
-  /** Gets a line for each of those changes, and warnings. */
-  readonly say?: (text: string) => void;
 }
 
 /**
@@ -34,7 +32,7 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
 export async function findStartupFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
   const { plan, dir } = options;
   const { members } = plan;
-  for (const warning of await ignoredSettingWarnings(plan, idle)) options.say?.(warning);
+  for (const warning of await ignoredSettingWarnings(plan, idle)) options.report.say(warning);
   const leaving = idle.find(({ name }) => name === options.leaving);
   const states = await Promise.all(members.map((member) => dataState(plan, dir, member)));
   const hasBegun = states.includes('there');

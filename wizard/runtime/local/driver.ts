@@ -188,11 +188,11 @@ export class LocalDriver implements RolloutDriver {
   }
 
   async #archive({ name }: Member, folder: DataFolder): Promise<void> {
-    const { dir, now, say } = this.#session;
+    const { dir, now, report } = this.#session;
     await stopMember(dir, name);
     const moved = await folder.archive(now());
     await endLog(dir, name);
-    if (moved !== undefined) say(`moved the data of ${name} to ${moved}`);
+    if (moved !== undefined) report.say(`moved the data of ${name} to ${moved}`);
   }
 
   async watchForFailure(name: string, signal: AbortSignal): Promise<never> {

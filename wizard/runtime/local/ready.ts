@@ -10,6 +10,7 @@ import type { Member } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { runFolder } from '../../workspace/layout.js';
 import { readMemberPid } from '../../workspace/pid-files.js';
+import { waitOptions } from '../../workspace/session.js';
 import { upCommandLine } from '../hints.js';
 import type { MemberFault } from '../runtime.js';
 import type { UpOptions } from './checks.js';
@@ -27,9 +28,9 @@ export async function waitUntilReady(
   faults: readonly MemberFault[],
   applyAccess: (client: EtcdClient) => Promise<void>,
 ): Promise<readonly MemberFault[]> {
-  const { plan, dir, progress } = options;
+  const { plan, dir, report } = options;
   return withRootClient(plan, dir, async (client) => {
-    progress('waiting for a leader');
+    report.progress('waiting for a leader');
     const found = await new StartupWaiter(client, options, started, faults).done();
     await applyAccess(client).catch(async (error: unknown) => {
       throw await explained(error, started, found);
@@ -95,7 +96,7 @@ export class StartupWaiter {
       if (!serves && this.#serving() >= this.#needed()) {
         serves = true;
         // A member with a new address is unreachable until its peer URL is updated.
-        await updatePeerUrls(this.#client, this.#options.plan.members, this.#options);
+        await updatePeerUrls(this.#client, this.#options.plan.members, waitOptions(this.#options));
         deadline = Math.min(deadline, performance.now() + restWithinMs);
       }
       if (this.#waiting.size === 0) return [...this.#faults.values()];
@@ -144,13 +145,13 @@ export class StartupWaiter {
 
   /** Stops waiting for members whose log or data tells why they are unavailable. */
   async #examine(): Promise<void> {
-    const { plan, dir, progress } = this.#options;
+    const { plan, dir, report } = this.#options;
     for (const fault of await diagnoseMembers(plan, dir, this.#members())) {
       this.#waiting.delete(fault.name);
       this.#faults.set(fault.name, fault);
     }
     this.#checkMajority();
-    if (this.#waiting.size > 0) progress(`waiting for ${this.#obstacles()}`);
+    if (this.#waiting.size > 0) report.progress(`waiting for ${this.#obstacles()}`);
   }
 
   #checkMajority(): void {

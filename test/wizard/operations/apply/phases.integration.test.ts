@@ -49,9 +49,7 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
     now: () => new Date(),
     passphrases: noPassphrases,
     confirm: async () => true,
-    report: silentReporter,
-    say: silentReporter.say,
-    progress,
+    report: { ...silentReporter, progress },
   });
   await t.throwsAsync(applyChanges(workspace, await planApply(workspace)), {
     code: 'unverified',

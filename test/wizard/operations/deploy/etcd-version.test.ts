@@ -10,6 +10,7 @@ import type { HostFacts } from '../../../../wizard/runtime/hosts/facts.js';
 import type { HostContext } from '../../../../wizard/runtime/hosts/host.js';
 import { createReleaseResolver } from '../../../../wizard/runtime/hosts/inspection.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { StateSection } from '../../../../wizard/workspace/state.js';
 import { temporaryFolder } from '../../../support/folders.js';
 
@@ -25,7 +26,7 @@ const downloads = test.macro(async (t, hosts: object, version: string) => {
   process.env.XDG_CACHE_HOME = dir;
   await new StateSection('hosts', z.unknown()).write(dir, hosts);
   const layout = runtimeFor(plan).layout.hostLayout();
-  const context: Partial<HostContext> = { dir, layout, signal: AbortSignal.timeout(60_000), progress: () => {} };
+  const context: Partial<HostContext> = { dir, layout, signal: AbortSignal.timeout(60_000), report: silentReporter };
   await t.throwsAsync(createReleaseResolver(context as HostContext, [])(emptyHost as HostFacts), {
     message: (text) => text.includes(`/v${version}/`),
   });

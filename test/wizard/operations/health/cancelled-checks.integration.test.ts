@@ -19,10 +19,7 @@ test('a check that is cancelled reports no problem of the cluster, a kit or a ba
   const plan = await previewPlanEdit(dir, (text) => text);
   const signal = AbortSignal.abort();
   const session = { dir, signal, now: () => new Date(), passphrases: noPassphrases };
-  const workspace = openWorkspace(
-    { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
-    plan,
-  );
+  const workspace = openWorkspace({ ...session, report: silentReporter, confirm: async () => true }, plan);
 
   await withRootClient(plan, dir, async (client) => {
     const members = await client.memberList();

@@ -51,8 +51,6 @@ export function observeSilently(t: ExecutionContext, cluster: TestCluster): Prom
       sayOnce: fail,
       warnOnce: fail,
     },
-    say: fail,
-    progress: fail,
   };
   return observeHealth(openWorkspace(session, planOf(cluster)), 'quick');
 }

@@ -21,7 +21,7 @@ async function abandonHost(t: ExecutionContext) {
   const session = { dir, now, signal: new AbortController().signal, passphrases: noPassphrases };
   const open = async (host: string) =>
     openWorkspace(
-      { ...session, report: silentReporter, say: () => {}, progress: () => {}, confirm: async () => true },
+      { ...session, report: silentReporter, confirm: async () => true },
       await previewPlanEdit(dir, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
     );
   const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];

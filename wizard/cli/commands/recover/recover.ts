@@ -14,6 +14,7 @@ import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
+import { waitOptions } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
@@ -73,12 +74,13 @@ export async function recoverWithReview(
   const repairs = [...(await repair(before, request))];
   if (dryRun && repairs.length > 0) return repairs;
   const plan = await readPlan(context);
+  const verify = (): Promise<void> => verifyWrites(plan, { dir, ...waitOptions(context) });
   if (!dryRun)
-    await verifyWrites(plan, context).catch(async (error: unknown) => {
+    await verify().catch(async (error: unknown) => {
       if (!isStoreFull(error) || repairs.some(({ problem }) => problem === 'full')) explainQuota(error);
       // A store at its quota raises the alarm only at the next write, which was this one.
       repairs.push(...(await repair(plan, { ...request, replacements: new Map(), restores: false })));
-      await verifyWrites(plan, context).catch(explainQuota);
+      await verify().catch(explainQuota);
     });
   if (!dryRun && (await runtimeFor(plan).driver.isManaged(dir))) {
     // A repair is confirmed as a whole.

@@ -47,7 +47,7 @@ export async function readReplacements(
         (each) => each.name === name && clientUrl(each) === clientUrl(member) && peerUrl(each) === peerUrl(member),
       );
     if (isRecorded)
-      context.say(`${name} has that address already, and keeps any data there; --replace ${name} discards it`);
+      context.terminal.say(`${name} has that address already, and keeps any data there; --replace ${name} discards it`);
     else replacements.set(name, member);
   }
   const kept = plan.members.filter(({ name }) => !names.includes(name));

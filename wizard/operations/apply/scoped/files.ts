@@ -86,7 +86,7 @@ export async function reportChangesNotInEffect(session: Session): Promise<void> 
   try {
     const { changes } = await listChanges(await reopenWorkspace(session), { depth: 'quick' }, []);
     reportManualSteps(session.report, changes);
-    if (changes.some(isAutomatic)) session.say(describeNotInEffect(changes.filter(isAutomatic)));
+    if (changes.some(isAutomatic)) session.report.say(describeNotInEffect(changes.filter(isAutomatic)));
   } catch (error) {
     if (session.signal.aborted || !(error instanceof WizardError || error instanceof ClusterError)) throw error;
     session.report.warn(`the running cluster was not compared with the plan: ${error.message}`);

@@ -26,7 +26,7 @@ export async function startLocalCluster(
   session: Session,
   newCluster = false,
 ): Promise<readonly StartedMember[]> {
-  const { report, dir, signal, say } = session;
+  const { report, dir, signal } = session;
   throwRefusals(await findRefusedEdits(openWorkspace(session, plan)));
   const {
     started,
@@ -45,7 +45,7 @@ export async function startLocalCluster(
   else report.say(outcome);
   warnOfAlarms(session, alarms);
   const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
-  if (exposure !== undefined) say(exposure);
+  if (exposure !== undefined) report.say(exposure);
   if (restarted.length > 0) report.say(`restarted with their present settings: ${restarted.join(', ')}`);
   for (const line of pending) report.warn(`deferred on ${line}`);
   for (const { name, why, next } of faults) {
