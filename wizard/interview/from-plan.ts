@@ -22,6 +22,7 @@ import { pluralize } from '../util/format.js';
 import { readAtMost } from '../util/input.js';
 import { readDirKeyType } from '../workspace/key-type.js';
 import { planFile } from '../workspace/layout.js';
+import { openWorkspace } from '../workspace.js';
 import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
 import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
 import { summarizePlan } from './questions/summary.js';
@@ -74,7 +75,7 @@ async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promis
 
 /** Scripts get the example commands on stdout, whatever the plan's application is. */
 async function startForScript(context: Context, plan: Plan): Promise<void> {
-  const started = await startLocalCluster(plan, context);
+  const started = await startLocalCluster(openWorkspace(context, plan));
   context.terminal.say('try it:');
   context.terminal.snippet(await exampleCommandLines(plan, context));
   await suggestUpkeep(context, plan, started);
@@ -98,7 +99,7 @@ export async function initFromPlan(
     await (terminal.isOnScreen ? startOnThisMachine : startForScript)(context, plan);
     return exitCodes.done;
   }
-  if (!isNew) await printPendingAccess(context, plan);
+  if (!isNew) await printPendingAccess(openWorkspace(context, plan));
   const question = `Install on ${pluralize(plan.members.length, 'host')} now, as root, and schedule renewal?`;
   if (asks && canDeployOverSsh(plan) && (await confirm(question))) return installOnServers(context, plan, [], asks);
   printInstallInstructions(context, plan);

@@ -16,6 +16,7 @@ import type { ReleaseOptions } from '../packaging/release.js';
 import { hasHostUpkeep, type Plan, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import { openWorkspace } from '../workspace.js';
 import { printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
 
@@ -29,7 +30,7 @@ const suggestInvitation = ({ terminal }: Context): void => terminal.next('invite
 
 export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
   const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
-  const started = await startLocalCluster(plan, context);
+  const started = await startLocalCluster(openWorkspace(context, plan));
   await printConnectionSettings(context, plan);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);

@@ -15,7 +15,7 @@ import { guardChange } from '../operations/guard.js';
 import { observeHealth } from '../operations/health/observe.js';
 import { summarizeHealth } from '../operations/health/summary.js';
 import { explainGrantExpiry } from '../operations/timer/grant-expiry.js';
-import { addUsers, authDisabledWarning, createPlanEditOptions, verifyAddedUsers } from '../operations/users/add.js';
+import { addUsers, authDisabledWarning, verifyAddedUsers } from '../operations/users/add.js';
 import { removeUser } from '../operations/users/remove.js';
 import { parsePlan, parsePlanText } from '../plan/parse.js';
 import { clientUrl } from '../plan/plan.js';
@@ -27,6 +27,7 @@ import { kitFiles, planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
 import type { Workspace } from '../workspace.js';
+import { openWorkspace } from '../workspace.js';
 import { readWorkspace, withChange, withSession } from './session.js';
 import type {
   AddUserOptions,
@@ -57,7 +58,7 @@ async function applyAll(workspace: Workspace): ReturnType<Cluster['apply']> {
   const planned = await planApply(workspace);
   for (const { warning } of planned.changes) if (warning !== undefined) workspace.report.warnOnce(warning);
   const left = await applyChanges(workspace, planned);
-  const revocations = await verifyAllRevocations(workspace, workspace.plan);
+  const revocations = await verifyAllRevocations(workspace);
   requireNoRefutation(workspace.report, [...revocations, ...(planned.unverified ?? [])]);
   return { applied: planned.changes.filter(isAutomatic), left };
 }
@@ -73,12 +74,12 @@ async function createUser(workspace: Workspace, name: string, options: AddUserOp
   const until = resolveEndDate('until', options.until, workspace.now());
   const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
   const user = { name, roles, ...ends, password: false };
-  const added = await addUsers(createPlanEditOptions(workspace), [user]);
+  const added = await addUsers(workspace, [user]);
   const [{ plan, store }] = added;
   if (!store.reached) throw notRunning(`${name} is not in the store yet`, store.reason);
   requireNoRefutation(report, await verifyAddedUsers(workspace, added));
   if (!store.authIsOn) report.warn(authDisabledWarning(name));
-  if (until !== undefined) await explainGrantExpiry(workspace, plan);
+  if (until !== undefined) await explainGrantExpiry(openWorkspace(workspace, plan));
   const kit = kitFiles(name);
   const files = { ca: join(dir, kit.ca), cert: join(dir, kit.certificate), key: join(dir, kit.key) };
   const tls = { ca: await readText(files.ca), cert: await readText(files.cert), key: await readText(files.key) };
@@ -86,11 +87,8 @@ async function createUser(workspace: Workspace, name: string, options: AddUserOp
 }
 
 async function dropUser(workspace: Workspace, name: string): Promise<void> {
-  const { plan, report } = workspace;
-  const { store, complete, verifications, uploadFailure, watchesEnded } = await removeUser(
-    { ...createPlanEditOptions(workspace), name, workspace },
-    plan,
-  );
+  const { report } = workspace;
+  const { store, complete, verifications, uploadFailure, watchesEnded } = await removeUser(workspace, name);
   if (typeof store !== 'string') throw notRunning(`${name} is still in the store`, store.unreachable);
   if (!complete) report.warn(portalUnreachableWarning());
   if (store === 'removed' && !watchesEnded) report.warn(`open watches of ${name} continue until the members restart`);

@@ -6,7 +6,6 @@ import { runtimeFor } from '../runtime/runtimes.js';
 import { pluralize } from '../util/format.js';
 import type { Session } from '../workspace/session.js';
 import type { Workspace } from '../workspace.js';
-import { openWorkspace } from '../workspace.js';
 
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
@@ -22,37 +21,38 @@ async function mayUpload(workspace: Workspace, names: readonly string[]): Promis
 }
 
 /** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
-export async function uploadCertificates(session: Session, plan: Plan): Promise<void> {
-  const workspace = openWorkspace(session, plan);
-  const names = membersWith(await workspace.runtime.driver.pendingChanges(session.dir), 'certificates');
+export async function uploadCertificates(workspace: Workspace): Promise<void> {
+  const names = membersWith(await workspace.runtime.driver.pendingChanges(workspace.dir), 'certificates');
   if (names.length > 0 && (await mayUpload(workspace, names))) {
     const { deliverChanges } = await import('../rollout/deliver.js');
     const uploads =
       (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
-    session.report.endProgress();
+    workspace.report.endProgress();
     if (uploads.length > 0)
-      session.report.done(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
+      workspace.report.done(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  await printPendingHostChanges(session, plan);
+  await printPendingHostChanges(workspace);
 }
 
 /**
  * Uploads the revocation list where that is confirmed, so that members can be tried with it.
  * @returns the failure of the upload, which the caller throws after it has reported the rest
  */
-export async function deliverRevocations(session: Session, plan: Plan): Promise<Error | undefined> {
+export async function deliverRevocations(workspace: Workspace): Promise<Error | undefined> {
   try {
-    await uploadCertificates(session, plan);
+    await uploadCertificates(workspace);
     return undefined;
   } catch (error) {
-    if (session.signal.aborted || !(error instanceof Error)) throw error;
+    if (workspace.signal.aborted || !(error instanceof Error)) throw error;
     return error;
   }
 }
 
-export async function printPendingHostChanges({ report, dir }: Session, plan: Plan): Promise<void> {
-  const pending = await runtimeFor(plan).driver.pendingChanges(dir);
-  const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
+export async function printPendingHostChanges(workspace: Workspace): Promise<void> {
+  const { report, dir } = workspace;
+  const pending = await workspace.runtime.driver.pendingChanges(dir);
+  const certificates = membersWith(pending, 'certificates');
+  const settings = membersWith(pending, 'settings');
   if (certificates.length > 0)
     report.warnOnce(
       `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`,

@@ -103,8 +103,9 @@ export async function guardChange(
     const code = await run().finally(updateFiles);
     const plan = await validPlan(dir);
     if (plan === undefined || effects.hosts !== undefined) return code;
-    if (code === exitCodes.done) await uploadCertificates(session, plan);
-    await deliverBundles(session, plan, before);
+    const workspace = openWorkspace(session, plan);
+    if (code === exitCodes.done) await uploadCertificates(workspace);
+    await deliverBundles(workspace, before);
     return code;
   };
   // Without a plan there is nothing to protect, and the command says so.

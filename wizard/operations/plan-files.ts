@@ -13,7 +13,7 @@ import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { pkiFolder, portalFiles, portalFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
-import type { Session } from '../workspace/session.js';
+import type { Workspace } from '../workspace.js';
 import { openWorkspace } from '../workspace.js';
 import { updateRoster, warnOfMissingUsers } from './credentials/missing-users.js';
 import { markAddedMembers } from './member-state/added.js';
@@ -57,21 +57,21 @@ async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
  * @returns the steps taken
  */
 export async function applyPlanFiles(
-  session: Session,
-  given: Plan,
+  before: Workspace,
   { revoke, deletesUsers, ...options }: FileOptions = {},
 ): Promise<readonly ApplyStep[]> {
-  const { report, dir, signal, now, passphrases } = session;
+  const { plan: given, report, dir, signal, now, passphrases } = before;
   try {
     const steps = await withLock(dir, { signal }, async () => {
-      const plan = await markAddedMembers(openWorkspace(session, given));
+      const plan = await markAddedMembers(before);
+      const workspace = openWorkspace(before, plan);
       const contact = await readPortalTarget(plan, dir);
       await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
       if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
-      await updateRoster(session, plan, revoke ?? options.users ?? [], deletesUsers);
-      await warnOfMissingUsers(session, plan);
-      await recordSettingsChanges(openWorkspace(session, plan));
+      await updateRoster(workspace, revoke ?? options.users ?? [], deletesUsers);
+      await warnOfMissingUsers(workspace);
+      await recordSettingsChanges(workspace);
       const taken = await applyArtifacts({
         plan,
         dir,
@@ -84,7 +84,7 @@ export async function applyPlanFiles(
         progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
       await recordDeclaredAccess(dir, plan.access);
-      await warnOfStrandedKits(session, plan, contact);
+      await warnOfStrandedKits(workspace, contact);
       return taken;
     });
     if (createsAuthority(steps)) {

@@ -6,12 +6,12 @@ import { recordRestoredData, requireReadableData } from '../engine/restored-data
 import { WizardError } from '../errors/errors.js';
 import type { EngineName, Member, Plan } from '../plan/plan.js';
 import { peerUrl } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { restoredFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
 import type { Session } from '../workspace/session.js';
 import { deleteRestoredData, stageData } from '../workspace/staged-data.js';
+import type { Workspace } from '../workspace.js';
 
 export interface RestoreOptions
   extends Pick<SnapshotRestoreOptions, 'file' | 'skipHashCheck'>,
@@ -73,8 +73,6 @@ export const restoreMember = async (
   options: RestoreOptions,
 ): Promise<RestoreResult> => (await prepare(engine, layout, options, 0)).run();
 
-type PlanRestoreOptions = RestoreOptions & Pick<Session, 'dir'>;
-
 function layoutOf({ cluster, members }: Plan, folderOf: (member: Member) => string): RestoreLayout {
   return {
     token: cluster.name,
@@ -84,8 +82,11 @@ function layoutOf({ cluster, members }: Plan, folderOf: (member: Member) => stri
 }
 
 /** Restored data never exists without its record, even if this process is killed. */
-async function restoreRecorded(plan: Plan, layout: RestoreLayout, options: PlanRestoreOptions): Promise<RestoreResult> {
-  const { dir } = options;
+async function restoreRecorded(
+  { plan, dir }: Workspace,
+  layout: RestoreLayout,
+  options: RestoreOptions,
+): Promise<RestoreResult> {
   const before = await readRestoreRecord(dir);
   const used = before?.revision ?? 0;
   const { revision, run } = await prepare(plan.cluster.engine, layout, options, used);
@@ -104,33 +105,28 @@ async function restoreRecorded(plan: Plan, layout: RestoreLayout, options: PlanR
 }
 
 /** Creates the data of the plan's members in DIR/restored, from where a rollout or a recovery installs it. Needs DIR's lock. */
-export async function stageRestore(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
+export async function stageRestore(workspace: Workspace, options: RestoreOptions): Promise<RestoreResult> {
+  const { plan, dir } = workspace;
   const layoutIn = (folder: string): RestoreLayout => layoutOf(plan, ({ name }) => join(folder, name));
-  const result = await stageData(options.dir, (folder) => restoreRecorded(plan, layoutIn(folder), options));
-  return { ...result, targets: layoutIn(join(options.dir, restoredFolder)).targets };
+  const result = await stageData(dir, (folder) => restoreRecorded(workspace, layoutIn(folder), options));
+  return { ...result, targets: layoutIn(join(dir, restoredFolder)).targets };
 }
 
 /**
  * Creates the data of the plan's members, and starts none: in their empty folders on this machine, or else in DIR/restored.
  * @throws WizardError `files-refused` if there is data · like `restoreMember`
  */
-export const restoreAllMembers = (
-  plan: Plan,
-  options: PlanRestoreOptions & Pick<Session, 'now'>,
-): Promise<RestoreResult> =>
-  withLock(options.dir, { signal: options.signal }, async () => {
-    const { dir } = options;
-    const { inPlace } = runtimeFor(plan).driver;
-    if (inPlace === undefined) return stageRestore(plan, options);
+export const restoreAllMembers = (workspace: Workspace, options: RestoreOptions): Promise<RestoreResult> =>
+  withLock(workspace.dir, { signal: options.signal }, async () => {
+    const { plan, dir, now, engine, runtime } = workspace;
+    const { inPlace } = runtime.driver;
+    if (inPlace === undefined) return stageRestore(workspace, options);
     await inPlace.requireEmpty(dir);
-    const result = await restoreRecorded(
-      plan,
-      layoutOf(plan, (member) => inPlace.folder(member, dir)),
-      options,
-    );
-    const [engine, folder] = [enginesByName[plan.cluster.engine], result.targets[0]?.dataDir ?? ''];
+    const layout = layoutOf(plan, (member) => inPlace.folder(member, dir));
+    const result = await restoreRecorded(workspace, layout, options);
+    const folder = result.targets[0]?.dataDir ?? '';
     await deleteRestoredData(dir);
-    await recordRestoredData({ ...options, engine }, folder);
+    await recordRestoredData({ ...options, dir, now, engine }, folder);
     await inPlace.recordAddresses(dir);
     await requireReadableData(engine, folder, await engine.localVersion());
     return result;

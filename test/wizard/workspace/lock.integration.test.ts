@@ -68,8 +68,7 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const workspace = openWorkspace({ ...session, report: silentReporter, confirm: agree }, plan);
   const operations: readonly Promise<unknown>[] = [
     addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, {}),
-    runCaRotation({
-      ...workspace,
+    runCaRotation(workspace, {
       newKeys: false,
       confirmWarnings: async () => {},
       confirmFinish: nothing,

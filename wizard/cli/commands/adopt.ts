@@ -31,7 +31,7 @@ import { adoptedHeader, recordAdoptedMembers, recordAdoptedUsers } from '../../w
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { planFile, runFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { reopenWorkspace } from '../../workspace.js';
+import { openWorkspace, reopenWorkspace } from '../../workspace.js';
 import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { printPlanFinding } from '../report.js';
@@ -152,8 +152,8 @@ async function importAndApply(
   const caFile = given.caKey ?? given.cacert;
   if (caFile !== undefined) for (const line of await importCaHistory(context, plan, caFile)) terminal.say(line);
   if (ca === undefined) return;
-  await applyPlanFiles(context, (await reopenWorkspace(context)).plan);
-  await tryImportedRevocations(context, plan);
+  await applyPlanFiles(await reopenWorkspace(context));
+  await tryImportedRevocations(openWorkspace(context, plan));
 }
 
 /** Follows the membership changes that another tool has made. */

@@ -18,7 +18,6 @@ import type { Plan } from '../../plan/plan.js';
 import { reportVerifications, verificationsJson } from '../../probes/verification.js';
 import { kitFiles, kitsFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import { parseReleaseOptions, releaseWords } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -27,11 +26,11 @@ import { reportError } from '../report.js';
 import { printChanges, printChangeWarnings, reportMatch } from './changes.js';
 import { revocationPrompt } from './confirm.js';
 import { offerToCloseConnections } from './open-connections.js';
-import { readPlan } from './plan-file.js';
+import { readWorkspace } from './plan-file.js';
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
   const { terminal, dir } = context;
-  const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
+  const workspace = await readWorkspace(context, { allWarnings: true });
   const asks = terminal.interactive && given.yes !== true;
   const release = parseReleaseOptions(given);
   const namesRelease = Object.values(release).some(Boolean);
@@ -53,7 +52,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
 
   const left = await applyChanges(workspace, planned, release);
   await offerToCloseConnections(context, given, workspace.plan);
-  const revocations = await verifyAllRevocations(workspace, workspace.plan);
+  const revocations = await verifyAllRevocations(workspace);
   const verifications = [...revocations, ...(left.length === 0 ? (planned.unverified ?? []) : [])];
   const json = { dir, steps: planned.steps.map(stepJson), changes: planned.changes, left };
   if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
@@ -116,8 +115,8 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
   if (given.json === true) context.terminal.json({ dir: context.dir, steps: steps.map(stepJson) });
   // Other pending changes are only reported, so that `apply && deploy` continues.
   if (isPortalOutdated) return exitCodes.pending;
-  await uploadCertificates(workspace, workspace.plan);
-  await warnOfOpenConnections(workspace, workspace.plan);
+  await uploadCertificates(workspace);
+  await warnOfOpenConnections(workspace);
   await reportChangesNotInEffect(workspace);
   return exitCodes.done;
 }

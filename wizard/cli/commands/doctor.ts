@@ -22,12 +22,11 @@ import { findProblems } from '../../operations/health/problems.js';
 import { applyPlanFiles } from '../../operations/plan-files.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
-import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { ConnectionOptions, Context } from '../command.js';
 import { printSkippedChecks, skippedSuffix } from '../skipped.js';
 import type { Terminal } from '../terminal.js';
-import { readPlan } from './plan-file.js';
+import { readWorkspace } from './plan-file.js';
 import {
   discoverOtherEndpoints,
   openStore,
@@ -49,7 +48,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
     // Keeps files of earlier plans: --fix must not remove anything.
-    await applyPlanFiles(context, await readPlan(context), { keepSurplus: true });
+    await applyPlanFiles(await readWorkspace(context), { keepSurplus: true });
     found = await examine(context, given);
   }
   const report = toDoctorReport(found);
@@ -61,7 +60,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
 async function examine(context: Context, given: Options<'doctor'>): Promise<readonly DoctorFinding[]> {
   if ((await resolveConnectionOptions(context, given)).endpoints !== undefined)
     return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, context));
-  const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
+  const workspace = await readWorkspace(context, { allWarnings: true });
   const health = await observeHealth(workspace, 'full');
   return [...findProblems(health, context.now()), ...unreadRecordFindings(health)];
 }

@@ -3,10 +3,10 @@ import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { copyToControlPlaneHint, uploadToControlPlane } from '../../operations/kubernetes/bundles.js';
 import { addControlPlane } from '../../operations/kubernetes/control-plane.js';
-import { createPlanEditOptions } from '../../operations/users/add.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../workspace/control-plane.js';
+import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { readPlan } from './plan-file.js';
@@ -25,9 +25,9 @@ export async function kubeadmCommand(
       `${command('user add', apiServerUser, '--role', 'root')} keeps their access when auth is enabled`,
     );
   const isFirst = (await controlPlaneCopies.read(dir)) === undefined;
-  const { plan, store, files, configuration } = await addControlPlane(createPlanEditOptions(context), version);
+  const { plan, store, files, configuration } = await addControlPlane(context, version);
   if (plan.controlPlane === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
-  else await uploadToControlPlane(context, plan, plan.controlPlane.hosts);
+  else await uploadToControlPlane(openWorkspace(context, plan), plan.controlPlane.hosts);
   if (json === true)
     return terminal.json({ user: apiServerUser, store: store.reached ? 'done' : 'not reached', files, configuration });
   const missing = `${apiServerUser} is not in the store yet: start the cluster, then run this again`;

@@ -32,17 +32,17 @@ export async function offerToCloseConnections(
   users?: readonly string[],
 ): Promise<boolean> {
   const { terminal, dir } = context;
-  const open = await observeOpenConnections(context, plan, users);
+  const workspace = openWorkspace(context, plan);
+  const open = await observeOpenConnections(workspace, users);
   if (open === undefined && users !== undefined) terminal.warnOnce(unobservedConnectionsWarning);
   if (open === undefined || open.length === 0) return false;
   const warn = async (): Promise<void> => {
     for (const warning of await openConnectionWarnings(plan, dir, open)) terminal.warnOnce(warning);
   };
-  const workspace = openWorkspace(context, plan);
   if (terminal.interactive && yes !== true && (await workspace.runtime.driver.isManaged(dir))) {
     // Until the hosts have the revocation list, they also accept new connections.
     if (open.some(({ kind }) => kind === 'connections'))
-      await uploadCertificates(context, plan).catch(async (error: unknown) => {
+      await uploadCertificates(workspace).catch(async (error: unknown) => {
         await warn();
         throw error;
       });
@@ -74,12 +74,13 @@ export async function concludeRevocation(
   ended: EndedCredentials,
   print: (outcome: RevocationOutcome) => void | Promise<void>,
 ): Promise<ExitCode> {
+  const workspace = openWorkspace(context, plan);
   reportWhatStillWorks(context, ended);
-  const uploadFailure = await deliverRevocations(context, plan);
+  const uploadFailure = await deliverRevocations(workspace);
   // A restart is no use without the list, so it is not offered then.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
   const isClosed = ended.names.length > 0 && (await offerToCloseConnections(context, asking, plan, ended.names));
-  const verifications = await verifyEndedCredentials(context, plan, ended);
+  const verifications = await verifyEndedCredentials(workspace, ended);
   const left = ended.stillWorks.filter((each) => !(isClosed && isOpenConnection(each)));
   await print({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
   const code = reportVerifications(context.report, verifications);

@@ -9,6 +9,8 @@ import { type Plan, standalonePlan } from '../../plan/plan.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
 import { readDirKeyType } from '../../workspace/key-type.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { type Context, defaultDir } from '../command.js';
 import { printPlanFinding } from '../report.js';
 import { noteOtherKit } from './other-kit.js';
@@ -37,6 +39,10 @@ export async function readPlan(context: Context, options?: ReadOptions): Promise
   if (plan === undefined) throw await missing(context);
   return plan;
 }
+
+/** @throws like `readPlan` */
+export const readWorkspace = async (context: Context, options?: ReadOptions): Promise<Workspace> =>
+  openWorkspace(context, await readPlan(context, options));
 
 /**
  * For commands that also work in a DIR without a cluster.

@@ -10,7 +10,6 @@ import { isAutomatic } from '../../operations/edits/change.js';
 import { reportVerifications, verificationsJson } from '../../probes/verification.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import { parseReleaseOptions } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -19,7 +18,7 @@ import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
 import { printChangeHints, printChanges, printChangeWarnings, reportMatch } from './changes.js';
-import { readPlan } from './plan-file.js';
+import { readWorkspace } from './plan-file.js';
 
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
 const diffLinesMax = 40;
@@ -37,7 +36,7 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
 export async function planCommand(context: Context, given: Options<'plan'>): Promise<ExitCode> {
   if (given.live === true && given.offline === true)
     throw usageError('--live asks the running cluster', 'omit --offline');
-  const workspace = openWorkspace(context, await readPlan(context, { allWarnings: true }));
+  const workspace = await readWorkspace(context, { allWarnings: true });
   return (given.live === true ? compareWithCluster : compareWithFiles)(context.terminal, workspace, given);
 }
 

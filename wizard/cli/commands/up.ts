@@ -4,6 +4,7 @@ import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { membersWithPidFiles } from '../../workspace/pid-files.js';
+import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { reportError } from '../report.js';
@@ -40,7 +41,7 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
   const context = { ...given, signal };
   const { terminal } = context;
   const plan = await readPlan(context);
-  const started = await startLocalCluster(plan, context, newCluster === true);
+  const started = await startLocalCluster(openWorkspace(context, plan), newCluster === true);
   if (terminal.isOnScreen) terminal.heading('Connect');
   terminal.snippet(await exampleCommandLines(plan, context));
   if (detach === true) {

@@ -41,6 +41,7 @@ import {
   type UpkeepResult,
   type UpkeepResults,
 } from '../../workspace/upkeep-record.js';
+import { openWorkspace } from '../../workspace.js';
 import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { readSecretFromFd } from '../given-secrets.js';
@@ -87,7 +88,7 @@ async function runTasks(context: Context, given: Options<'upkeep'>, plan: Plan):
       reportError(terminal, named(task, error));
     },
   };
-  const results = await runUpkeep(context, plan, listener, { isManual: terminal.isOnScreen });
+  const results = await runUpkeep(openWorkspace(context, plan), listener, { isManual: terminal.isOnScreen });
   if (isJson) terminal.json({ tasks: results });
   else if (isQuiet && Object.values(results).every(({ warnings = [] }) => warnings.length === 0))
     terminal.result('nothing is due');

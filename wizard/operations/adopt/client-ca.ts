@@ -7,7 +7,6 @@ import type { SuppliedCa } from '../../certificates/ca.js';
 import { readAdminTls } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
 import {
   isCertificateRejected,
   membersWithoutClientCertificates,
@@ -22,7 +21,7 @@ import { quoteValue } from '../../util/format.js';
 import { requireAdoptedCa } from '../../workspace/adopted-ca.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { issueTemporaryClient } from './temporary-client.js';
 
 export const clientCaHint = (): string =>
@@ -70,11 +69,11 @@ export async function requireClientCa(target: ProbeTarget, ca: SuppliedCa, now: 
 }
 
 /** A list that was imported with the CA may be one that the members do not read. `status` then reports that. */
-export async function tryImportedRevocations(session: Session, plan: Plan): Promise<void> {
-  const { dir, signal, now } = session;
+export async function tryImportedRevocations(workspace: Workspace): Promise<void> {
+  const { plan, dir, signal, now } = workspace;
   await withLock(dir, { signal }, async () => {
     const revoked = await withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), states: ['revoked'] })]);
-    await expectRejection(session, plan, revoked);
-    await confirmRevocations({ ...session, plan }, () => true);
+    await expectRejection(workspace, plan, revoked);
+    await confirmRevocations(workspace, () => true);
   });
 }

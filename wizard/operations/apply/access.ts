@@ -131,7 +131,7 @@ async function removeSurplusAccess(workspace: Workspace, client: EtcdClient): Pr
   // The removal is recorded first, so that it outlasts an interruption and a restore.
   const unrecorded = users.filter((name) => facts.removals?.get(name)?.fromStore !== true);
   if (unrecorded.length > 0) {
-    await endCredentials(workspace, plan, { kind: 'users', names: unrecorded, fromStore: true });
+    await endCredentials(workspace, { kind: 'users', names: unrecorded, fromStore: true });
     await deliverChanges(workspace, ['certificates']);
   }
   for (const name of users) await deleteUser(client.auth, name, signal);

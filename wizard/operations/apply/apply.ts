@@ -45,7 +45,7 @@ export async function applyChanges(
   release: ReleaseOptions = {},
 ): Promise<readonly Change[]> {
   if (!planned.changes.some(isAutomatic) && planned.unknown.length === 0) {
-    await reconcileUsersAndReport(before, before.plan);
+    await reconcileUsersAndReport(before);
     return planned.changes;
   }
   const members = await memberPhaseOf(before, planned.live);
@@ -57,14 +57,14 @@ export async function applyChanges(
   await applyAccessPhase(workspace).catch((error: unknown) => Promise.reject(incomplete ?? error));
   if (incomplete !== undefined) throw incomplete;
   await applyPortalPhase(workspace);
-  await reconcileUsersAndReport(workspace, workspace.plan);
+  await reconcileUsersAndReport(workspace);
   await applySurroundingsPhase(workspace);
   return verifyApplied(workspace, planned);
 }
 
 async function applyFilePhase(workspace: Workspace): Promise<Workspace> {
   const { plan, dir, now } = workspace;
-  await applyPlanFiles(workspace, plan, { revoke: await usersMissingFromPlan(plan, dir, now()), deletesUsers: true });
+  await applyPlanFiles(workspace, { revoke: await usersMissingFromPlan(plan, dir, now()), deletesUsers: true });
   return reopenWorkspace(workspace);
 }
 
@@ -93,6 +93,6 @@ async function verifyApplied(workspace: Workspace, planned: PlannedApply): Promi
     throw new WizardError('unverified', `these changes have not taken effect: ${summarizeChanges(missing)}`, {
       hint: [{ command: ['doctor'] }],
     });
-  await printPendingAccess(workspace, workspace.plan);
+  await printPendingAccess(workspace);
   return left;
 }

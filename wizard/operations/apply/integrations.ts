@@ -62,5 +62,5 @@ export async function listSurroundingChanges(
 export async function applySurroundingsPhase(workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   if (await hasOutdatedSchedule(plan, dir)) await rescheduleTimer(plan, dir);
-  await uploadToControlPlane(workspace, plan, await outdatedControlPlaneHosts(plan, dir));
+  await uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dir));
 }

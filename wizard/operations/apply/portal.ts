@@ -64,5 +64,5 @@ export async function applyPortalPhase(workspace: Workspace): Promise<void> {
   if (await hasSurplusPortal(workspace)) await stopBackgroundPortal(dir);
   if (plan.portal === undefined || !(await controlsPortal(workspace, plan.portal))) return;
   if (plan.portal.member === undefined) await startBackgroundPortal(plan, workspace);
-  else await startPortalOnHost(workspace, plan);
+  else await startPortalOnHost(workspace);
 }

@@ -122,23 +122,24 @@ export async function closeConnections(workspace: Workspace): Promise<boolean> {
 
 /** Like `findOpenConnections`, and reads the facts. @returns undefined if the store can't be read */
 export async function observeOpenConnections(
-  session: Pick<Session, 'dir' | 'signal'>,
-  plan: Plan,
+  workspace: Workspace,
   among?: readonly string[],
 ): Promise<readonly OpenConnections[] | undefined> {
+  const { plan } = workspace;
   if (engineFor(plan).closesRevokedConnections) return [];
-  const whole = accessLog(await openHistoryFile(session.dir).read());
+  const whole = accessLog(await openHistoryFile(workspace.dir).read());
   const log = { ...whole, users: new Map([...whole.users].filter(([name]) => among?.includes(name) ?? true)) };
   const users = [...log.users].flatMap(([name, { revokedAt }]) => (revokedAt === undefined ? [] : name));
-  const facts = await tryAsRoot(plan, session, async (client, signal) => ({
+  const facts = await tryAsRoot(workspace, async (client, signal) => ({
     log,
     store: await readAccess(client, signal, { users, roles: [] }),
     authIsOn: (await client.auth.status({ signal })).enabled,
   }));
-  return 'unknown' in facts ? undefined : findOpenConnections(plan, session, facts);
+  return 'unknown' in facts ? undefined : findOpenConnections(plan, workspace, facts);
 }
 
-export async function warnOfOpenConnections(session: Session, plan: Plan): Promise<void> {
-  const open = (await observeOpenConnections(session, plan)) ?? [];
-  for (const warning of await openConnectionWarnings(plan, session.dir, open)) session.report.warnOnce(warning);
+export async function warnOfOpenConnections(workspace: Workspace): Promise<void> {
+  const { plan } = workspace;
+  const open = (await observeOpenConnections(workspace)) ?? [];
+  for (const warning of await openConnectionWarnings(plan, workspace.dir, open)) workspace.report.warnOnce(warning);
 }

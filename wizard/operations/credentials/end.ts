@@ -9,14 +9,13 @@ import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { authenticatesUser, revokedCertificatesOf } from './certificates.js';
 import { beginHistory } from './grants.js';
 import { type Credential, listCredentials } from './list.js';
 import { tryAsRoot } from './observe.js';
 import { type ReplacedPassword, replacePassword } from './password.js';
-import { userJob } from './reconcile-report.js';
-import { type RevokedUsers, revokeDevice, revokeUsers, type UserJob } from './revoke.js';
+import { type RevokedUsers, revokeDevice, revokeUsers } from './revoke.js';
 import { deleteStoreUsers, type StoreDeletion } from './store-users.js';
 
 export interface CertificateSelection {
@@ -46,25 +45,21 @@ export interface EndedCredentials extends RevokedUsers {
  * Safe to repeat.
  * @throws WizardError `busy`, `rotation` · PkiError
  */
-export function endCredentials(
-  session: Session,
-  plan: Plan,
-  selection: CredentialSelection,
-): Promise<EndedCredentials> {
-  const { dir, signal, now } = session;
+export function endCredentials(workspace: Workspace, selection: CredentialSelection): Promise<EndedCredentials> {
+  const { plan, dir, signal, now } = workspace;
   return withLock(dir, { signal }, async () => {
     // Both come before the revocation, which may be that of root's certificate.
-    await ensureHistory(session, plan);
+    await ensureHistory(workspace);
     const passwords: ReplacedPassword[] = [];
-    for (const user of await findLeakedPasswords(plan, dir, selection))
-      passwords.push(await replacePassword(session, plan, user));
+    for (const user of await findLeakedPasswords(workspace, selection))
+      passwords.push(await replacePassword(workspace, user));
 
-    const revocation = await revokeSelection(session, plan, selection);
-    const revoked = await revokedEntries(session, plan, selection, revocation.result);
-    await expectRejection(session, plan, revoked);
+    const revocation = await revokeSelection(workspace, selection);
+    const revoked = await revokedEntries(workspace, selection, revocation.result);
+    await expectRejection(workspace, plan, revoked);
     if (selection.kind === 'users') await recordRemovalOfAdoptedUsers(dir, selection.names);
     const deletesUsers = selection.kind === 'users' && selection.fromStore;
-    const store = deletesUsers ? await deleteStoreUsers(session, plan, selection.names) : undefined;
+    const store = deletesUsers ? await deleteStoreUsers(workspace, selection.names) : undefined;
 
     const view = await synchronizePortal(plan, dir, now());
     const names = usersOfSelection(plan, view.history, selection);
@@ -72,7 +67,7 @@ export function endCredentials(
       isCompromise(selection) &&
       usersOf(plan).some(({ name, password }) => name === user && password) &&
       passwords.find((each) => each.user === user)?.failure === undefined;
-    const stillWorks = (await listCredentials(session, plan, names, view)).filter(
+    const stillWorks = (await listCredentials(workspace, names, view)).filter(
       ({ kind, user }) => kind !== 'password' || !hasNewPassword(user),
     );
     const serials = revoked.map(({ serial }) => serial);
@@ -82,11 +77,11 @@ export function endCredentials(
 
 /** A repeated command has revoked nothing, and tries the earlier revocations again. */
 async function revokedEntries(
-  { dir, now }: Session,
-  plan: Plan,
+  workspace: Workspace,
   selection: CredentialSelection,
   serials: readonly string[],
 ): Promise<readonly LedgerEntry[]> {
+  const { plan, dir, now } = workspace;
   if (selection.kind === 'certificates') return selection.entries;
   const names = selection.kind === 'users' ? selection.names : [selection.device.user];
   const all = await revokedCertificatesOf(plan, dir, names, now());
@@ -96,10 +91,10 @@ async function revokedEntries(
 const isCompromise = (selection: CredentialSelection): selection is CertificateSelection =>
   selection.kind === 'certificates' && selection.reason === 'key-compromise';
 
-async function ensureHistory(session: Session, plan: Plan): Promise<void> {
-  const { dir, now } = session;
+async function ensureHistory(workspace: Workspace): Promise<void> {
+  const { plan, dir, now } = workspace;
   if (await openHistoryFile(dir).exists()) return;
-  await tryAsRoot(plan, session, (client, signal) => beginHistory(client, { plan, dir, now: now(), signal }));
+  await tryAsRoot(workspace, (client, signal) => beginHistory(client, { plan, dir, now: now(), signal }));
 }
 
 function usersOfSelection(plan: Plan, history: AccessHistory, selection: CredentialSelection): readonly string[] {
@@ -116,8 +111,7 @@ function usersOfSelection(plan: Plan, history: AccessHistory, selection: Credent
  * not matter whether that kit is still in DIR.
  */
 export async function findLeakedPasswords(
-  plan: Plan,
-  dir: string,
+  { plan, dir }: Workspace,
   selection: CredentialSelection,
 ): Promise<readonly string[]> {
   if (!isCompromise(selection)) return [];
@@ -133,21 +127,21 @@ export async function findLeakedPasswords(
   return leaked;
 }
 
-async function revokeSelection(
-  session: Session,
-  plan: Plan,
-  selection: CredentialSelection,
-): Promise<RevocationResult> {
-  const job = userJob(session, plan);
-  if (selection.kind === 'certificates') return revokeCertificates(job, selection);
-  if (selection.kind === 'device') return revokeDevice(job, selection.device, selection.reason);
-  return revokeUsers(job, selection.names, selection.fromStore);
+async function revokeSelection(workspace: Workspace, selection: CredentialSelection): Promise<RevocationResult> {
+  const now = workspace.now();
+  if (selection.kind === 'certificates') return revokeCertificates(workspace, selection, now);
+  if (selection.kind === 'device') return revokeDevice(workspace, selection.device, selection.reason, now);
+  return revokeUsers(workspace, selection.names, selection.fromStore, now);
 }
 
-async function revokeCertificates(job: UserJob, { entries, reason }: CertificateSelection): Promise<RevocationResult> {
-  const { plan, dir, now } = job;
+async function revokeCertificates(
+  workspace: Workspace,
+  { entries, reason }: CertificateSelection,
+  now: Date,
+): Promise<RevocationResult> {
+  const { plan, dir } = workspace;
   const serials = entries.flatMap(({ serial, revocation }) => (revocation === undefined ? serial : []));
-  const outcome = await updateCrl(job, ({ ledger }) => ledger.revoke(serials, reason, now), false);
+  const outcome = await updateCrl({ ...workspace, now }, ({ ledger }) => ledger.revoke(serials, reason, now), false);
   const events = entries
     .filter((entry) => entry.subject !== '' && authenticatesUser(plan, entry))
     .map(

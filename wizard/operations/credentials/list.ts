@@ -12,7 +12,7 @@ import { isAccepted } from '../../probes/revocations.js';
 import { membersOf, type Verification } from '../../probes/verification.js';
 import { formatTimestamp, quoteIfNeeded } from '../../util/format.js';
 import { withDirLedgers } from '../../workspace/authority.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { validUserCertificates } from './certificates.js';
 import { type OpenConnections, observeOpenConnections } from './connections.js';
 import { observeStore } from './observe.js';
@@ -53,11 +53,11 @@ export const isOpenConnection = (credential: Credential): credential is OpenConn
 
 /** The certificates of a device are not listed separately. */
 async function listCertificates(
-  { dir, now }: Session,
-  plan: Plan,
+  workspace: Workspace,
   names: readonly string[],
   { issued, devices }: PortalView,
 ): Promise<Credential[]> {
+  const { plan, dir, now } = workspace;
   if (await needsCaImport(plan, dir)) return [];
   const active = devices.filter(({ user, state }) => names.includes(user) && ['valid', 'expired'].includes(state));
   const ids = new Set(active.map(({ id }) => id));
@@ -93,11 +93,12 @@ export async function namesWithPassword(plan: Plan, dir: string, now: Date): Pro
   return new Set([...latest].flatMap(([name, password]) => (password ? name : [])));
 }
 
-async function listPasswords(session: Session, plan: Plan, names: readonly string[]): Promise<Credential[]> {
-  const given = await namesWithPassword(plan, session.dir, session.now());
+async function listPasswords(workspace: Workspace, names: readonly string[]): Promise<Credential[]> {
+  const { plan } = workspace;
+  const given = await namesWithPassword(plan, workspace.dir, workspace.now());
   const users = names.filter((name) => given.has(name));
   if (users.length === 0) return [];
-  const observed = await observeStore(plan, session, { users, roles: [] });
+  const observed = await observeStore(workspace, { users, roles: [] });
   return users
     .filter((user) => 'unknown' in observed || (observed.store.users.has(user) && !observed.records?.has(user)))
     .map((user) => ({ kind: 'password', user }));
@@ -128,17 +129,17 @@ function listEnrolments(plan: Plan, user: string, { store, history }: PortalView
 
 /** Changes nothing. @throws WizardError `files-refused` · PkiError */
 export async function listCredentials(
-  session: Session,
-  plan: Plan,
+  workspace: Workspace,
   names: readonly string[],
   view: PortalView,
 ): Promise<readonly Credential[]> {
+  const { plan } = workspace;
   if (names.length === 0) return [];
   return [
-    ...(await listCertificates(session, plan, names, view)),
-    ...(await listPasswords(session, plan, names)),
-    ...names.flatMap((name) => listEnrolments(plan, name, view, session.now())),
-    ...((await observeOpenConnections(session, plan, names)) ?? []),
+    ...(await listCertificates(workspace, names, view)),
+    ...(await listPasswords(workspace, names)),
+    ...names.flatMap((name) => listEnrolments(plan, name, view, workspace.now())),
+    ...((await observeOpenConnections(workspace, names)) ?? []),
   ];
 }
 

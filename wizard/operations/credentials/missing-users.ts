@@ -4,10 +4,9 @@
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { endCredentials } from './end.js';
-import { formatNames, printRevokedUsers, userJob } from './reconcile-report.js';
+import { formatNames, printRevokedUsers } from './reconcile-report.js';
 import { reportWhatStillWorks } from './report.js';
 import { recordPlannedUsers } from './revoke.js';
 
@@ -16,43 +15,36 @@ const describeMissing = (names: readonly string[]): string =>
 
 const remedy = (): string => `restore their entries, or revoke their certificates with ${command('apply')}`;
 
-export async function warnOfMissingUsers({ report, dir, now }: Session, plan: Plan): Promise<void> {
+export async function warnOfMissingUsers(workspace: Workspace): Promise<void> {
+  const { plan, report, dir, now } = workspace;
   const names = await usersMissingFromPlan(plan, dir, now());
   if (names.length > 0) report.warnOnce(`${describeMissing(names)}; ${remedy()}`);
 }
 
 /** @throws WizardError `plan-differs` */
-export async function requireNoMissingUsers({ dir, now }: Session, plan: Plan): Promise<void> {
+export async function requireNoMissingUsers(workspace: Workspace): Promise<void> {
+  const { plan, dir, now } = workspace;
   const names = await usersMissingFromPlan(plan, dir, now());
   if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy() });
 }
 
 /** Revokes the missing users among `names`, and records the plan's users. Needs DIR's lock. */
-export async function updateRoster(
-  session: Session,
-  plan: Plan,
-  names: readonly string[],
-  fromStore = false,
-): Promise<void> {
-  const job = userJob(session, plan);
-  const missing = (await usersMissingFromPlan(plan, job.dir, job.now)).filter((name) => names.includes(name));
-  if (missing.length > 0) await endMissingUsers(session, plan, missing, fromStore);
-  await recordPlannedUsers(job);
+export async function updateRoster(workspace: Workspace, names: readonly string[], fromStore = false): Promise<void> {
+  const { plan } = workspace;
+  const now = workspace.now();
+  const missing = (await usersMissingFromPlan(plan, workspace.dir, now)).filter((name) => names.includes(name));
+  if (missing.length > 0) await endMissingUsers(workspace, missing, fromStore);
+  await recordPlannedUsers(workspace, now);
 }
 
-async function endMissingUsers(
-  session: Session,
-  plan: Plan,
-  names: readonly string[],
-  fromStore: boolean,
-): Promise<void> {
-  const { report } = session;
-  const ended = await endCredentials(session, plan, { kind: 'users', names, fromStore });
+async function endMissingUsers(workspace: Workspace, names: readonly string[], fromStore: boolean): Promise<void> {
+  const { report } = workspace;
+  const ended = await endCredentials(workspace, { kind: 'users', names, fromStore });
   const { store } = ended;
-  await printRevokedUsers(session, plan, ended, 'not in the plan any more');
+  await printRevokedUsers(workspace, ended, 'not in the plan any more');
   if (store === undefined) report.say(`to delete them from the store too: ${command('access apply --prune')}`);
   else if ('failure' in store) report.say(`once the cluster responds, ${command('apply')} deletes them from the store`);
   else if (store.deleted.size > 0)
     report.say(`deleted from the store: ${formatNames([...store.deleted.keys()].sort())}`);
-  reportWhatStillWorks(session, ended);
+  reportWhatStillWorks(workspace, ended);
 }

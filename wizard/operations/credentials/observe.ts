@@ -10,9 +10,8 @@ import { type AccessOfUsers, readResultingAccess } from '../../access/resulting.
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
-import type { Plan } from '../../plan/plan.js';
 import { hasAdminFiles } from '../../workspace/admin-files.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 
 const connectTimeoutMs = 1_000;
 const timeoutMs = 60_000;
@@ -26,17 +25,15 @@ export interface UsersReport {
   readonly unknown?: string;
 }
 
-type ReportSession = Pick<Session, 'dir' | 'signal' | 'now'>;
-
 /** What the store has, or why that is unknown. */
 export type ObservedStore = Pick<AccessFacts, 'store' | 'records'> | { readonly unknown: string };
 
 /** Sends requests to the store as root, or says why it can't. */
 export async function tryAsRoot<Result>(
-  plan: Plan,
-  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  workspace: Workspace,
   read: (client: EtcdClient, late: AbortSignal) => Promise<Result>,
 ): Promise<Result | { readonly unknown: string }> {
+  const { plan, dir, signal } = workspace;
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   if (!(await hasAdminFiles(dir))) return { unknown: 'root has no certificate yet' };
@@ -48,9 +45,9 @@ export async function tryAsRoot<Result>(
   }
 }
 
-export const observeStore = (plan: Plan, session: ReportSession, scope: AccessScope): Promise<ObservedStore> =>
-  tryAsRoot(plan, session, async (client, late) => {
-    const portal = await openPortalStore(client, plan, session.dir);
+export const observeStore = (workspace: Workspace, scope: AccessScope): Promise<ObservedStore> =>
+  tryAsRoot(workspace, async (client, late) => {
+    const portal = await openPortalStore(client, workspace.plan, workspace.dir);
     const [store, stored] = await Promise.all([
       readAccess(client, late, scope),
       portal && readPortalRecords(portal, scope.users),
@@ -60,12 +57,12 @@ export const observeStore = (plan: Plan, session: ReportSession, scope: AccessSc
 
 /** What these users can do now; undefined if the store can't be read. @throws WizardError `files-refused` */
 export async function observeUserAccess(
-  session: ReportSession,
-  plan: Plan,
+  workspace: Workspace,
   names: readonly string[],
 ): Promise<AccessOfUsers | undefined> {
-  const found = await tryAsRoot(plan, session, async (client, signal) => {
-    const site = await openDirSite(client, { plan, dir: session.dir, now: session.now(), signal, copies: 'store' });
+  const { plan } = workspace;
+  const found = await tryAsRoot(workspace, async (client, signal) => {
+    const site = await openDirSite(client, { plan, dir: workspace.dir, now: workspace.now(), signal, copies: 'store' });
     return readResultingAccess(site, names);
   });
   return 'unknown' in found ? undefined : found;
@@ -73,14 +70,14 @@ export async function observeUserAccess(
 
 /** The access that is in effect, for these users or all. @throws WizardError `files-refused` */
 export async function reportUsers(
-  plan: Plan,
-  session: ReportSession,
+  workspace: Workspace,
   history: AccessHistory,
   observed: ObservedStore,
   names?: readonly string[],
 ): Promise<UsersReport> {
-  const now = session.now();
-  const known = await readAuthorities(plan, session.dir, history, now);
+  const { plan } = workspace;
+  const now = workspace.now();
+  const known = await readAuthorities(plan, workspace.dir, history, now);
   const intended = { store: { roles: known.plan?.roles ?? new Map(), users: new Map() }, records: undefined };
   const facts = { ...known, ...('unknown' in observed ? intended : observed), now };
   const users = reportAccess(facts, !('unknown' in observed), names);

@@ -7,10 +7,9 @@ import { privateFolderMode } from '../../artifacts/artifact.js';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
-import type { Plan } from '../../plan/plan.js';
 import { kitFiles, kitFolder } from '../../workspace/layout.js';
 import { generatePassword } from '../../workspace/passwords.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
 
 export interface ReplacedPassword {
@@ -20,10 +19,11 @@ export interface ReplacedPassword {
 }
 
 /** They have the hashes of the passwords. Other edits of the plan stay pending. */
-async function rewriteInitialAccessFiles(session: Session, plan: Plan): Promise<void> {
-  const exists = (path: string): Promise<boolean> => pathExists(join(session.dir, path));
-  const run = new ArtifactRunContext(session);
-  for (const artifact of desiredArtifacts(plan, session.dir, new Set())) {
+async function rewriteInitialAccessFiles(workspace: Workspace): Promise<void> {
+  const { plan } = workspace;
+  const exists = (path: string): Promise<boolean> => pathExists(join(workspace.dir, path));
+  const run = new ArtifactRunContext(workspace);
+  for (const artifact of desiredArtifacts(plan, workspace.dir, new Set())) {
     if (artifact.kind !== 'access') continue;
     const present = await Promise.all([artifact, ...artifact.passwords].map(({ path }) => exists(path)));
     if (!present.includes(false)) await handlerOf(artifact).take(run, 'replace');
@@ -31,13 +31,13 @@ async function rewriteInitialAccessFiles(session: Session, plan: Plan): Promise<
 }
 
 /** Generates a password into the client kit, and sets it in the store, which invalidates the user's tokens. Needs DIR's lock. */
-export async function replacePassword(session: Session, plan: Plan, user: string): Promise<ReplacedPassword> {
-  const { dir, now } = session;
+export async function replacePassword(workspace: Workspace, user: string): Promise<ReplacedPassword> {
+  const { dir, now } = workspace;
   const password = generatePassword();
   await mkdir(join(dir, kitFolder(user)), { recursive: true, mode: privateFolderMode });
   await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
-  await rewriteInitialAccessFiles(session, plan);
-  const outcome = await tryAsRoot(plan, session, async ({ auth }, signal) =>
+  await rewriteInitialAccessFiles(workspace);
+  const outcome = await tryAsRoot(workspace, async ({ auth }, signal) =>
     (await auth.userList({ signal })).includes(user) ? updatePasswords(auth, [{ user, password }], dir, signal) : [],
   );
   if ('unknown' in outcome) return { user, failure: outcome.unknown };

@@ -2,9 +2,8 @@ import { computeDrift, readLiveAccess } from '../../access/drift.js';
 import type { AccessChange } from '../../access/plan-access.js';
 import { userFindings } from '../../doctor/access.js';
 import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { warnOfOpenConnections } from './connections.js';
 
 // Passwords are not compared here, because each takes the store 0.1 s.
@@ -14,15 +13,15 @@ const maxShown = 10;
 const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
-export async function printPendingAccess(session: Session, plan: Plan): Promise<void> {
-  const { report, dir, signal } = session;
+export async function printPendingAccess(workspace: Workspace): Promise<void> {
+  const { plan, report, dir, signal } = workspace;
   const live = await readLiveAccess(plan, dir, signal);
   const drift = computeDrift(live);
   if ('unknown' in live || 'unknown' in drift) return;
   const doubts = userFindings(live.facts);
   for (const { where, what, hint } of doubts.slice(0, maxShown)) report.warn(`${where}: ${what}; ${hint}`);
   if (doubts.length > maxShown) report.say(`  and ${doubts.length - maxShown} more: ${command('doctor')}`);
-  await warnOfOpenConnections(session, plan);
+  await warnOfOpenConnections(workspace);
   if (!drift.authIsOn)
     report.warn(`auth is disabled, so permissions have no effect: ${command('bootstrap')} enables it`);
   const pending = drift.changes.filter(isPending);

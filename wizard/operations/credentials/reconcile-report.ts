@@ -1,11 +1,10 @@
-import { currentUsername } from '#pki';
 import { command } from '../../errors/hints.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
+import { usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
 import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { describeCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';
 import { revokedCertificatesOf } from './certificates.js';
@@ -13,14 +12,6 @@ import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
 // User maintenance steps that several commands run, with their output.
-
-export const userJob = ({ dir, now, signal, passphrases }: Session, plan: Plan) => ({
-  dir,
-  plan,
-  now: now(),
-  signal,
-  passphrases,
-});
 
 const maxShown = 20;
 
@@ -34,12 +25,11 @@ export function formatNames(names: readonly string[]): string {
  * @param updatesPortal whether to upload the roles of groups to a portal that lacks them
  */
 export async function reconcileUsersAndReport(
-  session: Session,
-  plan: Plan,
+  workspace: Workspace,
   { updatesPortal = false } = {},
 ): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
-  const { report } = session;
-  const result = await reconcileUsers({ ...userJob(session, plan), author: currentUsername() });
+  const { plan, report } = workspace;
+  const result = await reconcileUsers(workspace);
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) report.say(line(formatNames(names)));
@@ -49,7 +39,7 @@ export async function reconcileUsersAndReport(
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `revoked roles inherited from removed users of the same name: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
-  for (const line of await describeCrlDistribution(plan, session.dir, list)) report.say(line);
+  for (const line of await describeCrlDistribution(plan, workspace.dir, list)) report.say(line);
   say(
     result.missing,
     (names) => `users of the plan are missing in the store: ${names}; to add them: ${command('access apply')}`,
@@ -78,13 +68,13 @@ export async function reconcileUsersAndReport(
     result.unknownGroups,
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
   );
-  if (list.delivered.length > 0) await uploadCertificates(session, plan);
+  if (list.delivered.length > 0) await uploadCertificates(workspace);
   const upload =
     updatesPortal && result.reached && plan.portal?.signIn !== undefined
-      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(session, plan, result.signInOutdated)
+      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(workspace, result.signInOutdated)
       : 'skipped';
   // Until the upload, the portal may have granted the previous roles again.
-  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(session, plan)), upload };
+  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(workspace)), upload };
   if (result.signInUnapplied) report.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
   else if (result.signInOutdated) {
     const remedy =
@@ -103,31 +93,26 @@ export async function reconcileUsersAndReport(
  * @param declared the users that `--file` declares, who may have been removed before
  */
 export async function revokePrunedUsers(
-  session: Session,
-  plan: Plan,
+  workspace: Workspace,
   pruned: readonly string[],
   declared: readonly string[] = [],
 ): Promise<void> {
-  await readmitUsers(userJob(session, plan), declared);
+  const { plan, dir, signal, now } = workspace;
+  await readmitUsers(workspace, declared, now());
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   const names = pruned.filter((name) => !planned.has(name));
   if (names.length === 0) return;
-  const revoked = await revokeUsers(userJob(session, plan), names, true);
-  await withLock(session.dir, { signal: session.signal }, async () => {
-    await recordRemovalOfAdoptedUsers(session.dir, names);
-    await expectRejection(session, plan, await revokedCertificatesOf(plan, session.dir, names, session.now()));
+  const revoked = await revokeUsers(workspace, names, true, now());
+  await withLock(dir, { signal }, async () => {
+    await recordRemovalOfAdoptedUsers(dir, names);
+    await expectRejection(workspace, plan, await revokedCertificatesOf(plan, dir, names, now()));
   });
-  if (revoked.result.length > 0 || !revoked.complete)
-    await printRevokedUsers(session, plan, revoked, 'not in the plan');
-  if (revoked.delivered.length > 0) await uploadCertificates(session, plan);
+  if (revoked.result.length > 0 || !revoked.complete) await printRevokedUsers(workspace, revoked, 'not in the plan');
+  if (revoked.delivered.length > 0) await uploadCertificates(workspace);
 }
 
-export async function printRevokedUsers(
-  { report, dir }: Session,
-  plan: Plan,
-  revoked: RevokedUsers,
-  reason: string,
-): Promise<void> {
+export async function printRevokedUsers(workspace: Workspace, revoked: RevokedUsers, reason: string): Promise<void> {
+  const { plan, report, dir } = workspace;
   report.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) report.say(line);
   if (!revoked.complete) report.warn(portalUnreachableWarning());

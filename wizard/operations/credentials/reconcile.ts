@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { currentUsername } from '#pki';
 import { byName } from '../../access/desired/facts.js';
 import { isOfPortal } from '../../access/desired/user.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
@@ -16,17 +17,12 @@ import { acceptsConnections } from '../../client/health.js';
 import { invitedUsersOf, usersOf } from '../../plan/plan.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { portalFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
 import { validUserCertificates } from './certificates.js';
 import { resetInheritedPasswords, updateGrants } from './grants.js';
-import { revokeCertificatesOfRemovedUsers, type UserJob } from './revoke.js';
+import { revokeCertificatesOfRemovedUsers } from './revoke.js';
 
 // A restore rolls users and the portal's records back to the snapshot. This removes any access that it has reinstated.
-
-export interface ReconcileJob extends UserJob {
-  readonly signal: AbortSignal;
-  /** The administrator who runs the command; absent for upkeep. */
-  readonly author?: string;
-}
 
 export interface UserReconcileResult {
   /** False if the store did not respond; the work may then be incomplete. */
@@ -88,8 +84,9 @@ const timeoutMs = 30_000;
  * With nothing to do it only reads, and needs neither DIR's lock nor the CA key.
  * @throws WizardError `files-refused`, `busy` · PkiError
  */
-export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileResult> {
-  const { plan, dir, now, signal } = job;
+export async function reconcileUsers(workspace: Workspace): Promise<UserReconcileResult> {
+  const { plan, dir, signal } = workspace;
+  const now = workspace.now();
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return notReached;
   const view = await synchronizePortal(plan, dir, now);
@@ -100,9 +97,9 @@ export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileRe
     ? await readPortalFile(join(dir, portalFolder(plan.portal?.member)))
     : undefined;
   const override = {
-    removals: byName(await withoutReadmitted(job, removed, view)),
+    removals: byName(await withoutReadmitted(workspace, removed, view, now)),
     groupRoles: applied && (applied.signIn ?? { roles: {} }),
-    groupRolesAuthor: job.author,
+    groupRolesAuthor: currentUsername(),
   };
   const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
     const outcome = await updateGrants(
@@ -119,7 +116,7 @@ export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileRe
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return undefined;
   });
-  const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(job, view);
+  const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(workspace, view, now);
   if (outcome === undefined) return { ...failed, revoked, list };
   const { store, records } = outcome.facts;
   const planned = new Set(usersOf(plan).map(({ name }) => name));
@@ -138,7 +135,7 @@ export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileRe
     reached: true,
     unchecked: false,
     missing,
-    unknownToPortal: await unknownToPortal(job, view, missing),
+    unknownToPortal: await unknownToPortal(workspace, view, missing, now),
     signedOut: [...new Set(signedOut.map(({ name }) => name))],
     revoked,
     list,
@@ -172,15 +169,16 @@ function summarize({ change, facts, expired }: AccessOutcome) {
 
 /** A removed user who has got a certificate from `quorate cert issue` since then stays in the store. */
 async function withoutReadmitted(
-  job: UserJob,
+  workspace: Workspace,
   removed: readonly RemovedUser[],
   { issued }: PortalView,
+  now: Date,
 ): Promise<readonly RemovedUser[]> {
   if (!removed.some(({ fromStore }) => fromStore)) return removed;
   const ofPortal = new Set(issued.map(({ serial }) => serial));
-  return withDirLedger(job, (ledger) =>
+  return withDirLedger(workspace, (ledger) =>
     removed.map((user) => {
-      const valid = user.fromStore ? validUserCertificates(ledger, { name: user.name, plan: job.plan }, job.now) : [];
+      const valid = user.fromStore ? validUserCertificates(ledger, { name: user.name, plan: workspace.plan }, now) : [];
       return valid.some(({ at, serial }) => at > user.at && !ofPortal.has(serial))
         ? { ...user, fromStore: false }
         : user;
@@ -188,14 +186,19 @@ async function withoutReadmitted(
   );
 }
 
-async function unknownToPortal(job: UserJob, view: PortalView, missing: readonly string[]): Promise<string[]> {
-  const { plan, now } = job;
+async function unknownToPortal(
+  workspace: Workspace,
+  view: PortalView,
+  missing: readonly string[],
+  now: Date,
+): Promise<string[]> {
+  const { plan } = workspace;
   const open = (view.store?.invitations ?? []).filter(({ state }) => state !== 'joined');
   const known = new Set([...view.renewable, ...open].map(({ name }) => name));
   const invited = [...invitedUsersOf(plan).map(({ name }) => name), ...approvedUsers(view.history).keys()];
   const names = invited.filter((name) => !known.has(name));
   if (names.length === 0 || !view.journalRead) return [];
-  return withDirLedger(job, (ledger) =>
+  return withDirLedger(workspace, (ledger) =>
     names.filter((name) => missing.includes(name) || validUserCertificates(ledger, { name, plan }, now).length > 0),
   );
 }

@@ -16,20 +16,17 @@ import {
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
-import { type AuthorityContext, withDirLedger } from '../../workspace/authority.js';
+import { usersOf } from '../../plan/plan.js';
+import { withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace.js';
 import { certificatesIssuedTo, validUserCertificates } from './certificates.js';
 import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
 
 // All user removals go through here: they are recorded in DIR and sent to the portal, and the certificates are revoked.
-
-export interface UserJob extends AuthorityContext {
-  readonly plan: Plan;
-  readonly now: Date;
-}
+// Each takes `now`, because all records of one removal must have the same time.
 
 export interface RevokedUsers extends RevocationResult {
   readonly names: readonly string[];
@@ -47,25 +44,36 @@ const outlivingRemoval = (ledger: Ledger, { issued, revocations }: PortalView, n
     .filter((entry) => stateOf(entry, now) === 'issued');
 
 async function revokeChosen(
-  job: UserJob,
+  workspace: Workspace,
   choose: (ledger: Ledger) => readonly LedgerEntry[],
+  now: Date,
 ): Promise<RevocationResult> {
-  const revoked = await revokeInAllCas(job, choose);
-  await synchronizePortal(job.plan, job.dir, job.now);
+  const revoked = await revokeInAllCas({ ...workspace, now }, choose);
+  await synchronizePortal(workspace.plan, workspace.dir, now);
   return { ...revoked, result: [...new Set(revoked.result)] };
 }
 
 /** Revokes the certificates of removed users and revoked devices that are still valid. */
-export async function revokeCertificatesOfRemovedUsers(job: UserJob, view: PortalView): Promise<RevocationResult> {
-  const choose = (ledger: Ledger) => outlivingRemoval(ledger, view, job.now);
+export async function revokeCertificatesOfRemovedUsers(
+  workspace: Workspace,
+  view: PortalView,
+  now: Date,
+): Promise<RevocationResult> {
+  const choose = (ledger: Ledger) => outlivingRemoval(ledger, view, now);
   const { users, devices } = view.revocations;
-  if (users.length + devices.length === 0 || (await withDirLedger(job, choose)).length === 0) return nothingRevoked;
-  return revokeChosen(job, choose);
+  if (users.length + devices.length === 0 || (await withDirLedger(workspace, choose)).length === 0)
+    return nothingRevoked;
+  return revokeChosen(workspace, choose, now);
 }
 
 /** Revokes every certificate of a device's key, permanently. Safe to repeat. @throws WizardError `busy` · PkiError */
-export async function revokeDevice(job: UserJob, device: Device, reason?: string): Promise<RevocationResult> {
-  const { plan, dir, now } = job;
+export async function revokeDevice(
+  workspace: Workspace,
+  device: Device,
+  reason: string | undefined,
+  now: Date,
+): Promise<RevocationResult> {
+  const { plan, dir } = workspace;
   const { id, user, name: deviceName, state } = device;
   if (state !== 'revoked')
     await openHistoryFile(dir).record(
@@ -73,11 +81,16 @@ export async function revokeDevice(job: UserJob, device: Device, reason?: string
       now,
     );
   const view = await synchronizePortal(plan, dir, now);
-  return revokeChosen(job, (ledger) => outlivingRemoval(ledger, view, now));
+  return revokeChosen(workspace, (ledger) => outlivingRemoval(ledger, view, now), now);
 }
 
-async function recordRemovals(job: UserJob, names: readonly string[], fromStore: boolean): Promise<void> {
-  const { plan, dir, now } = job;
+async function recordRemovals(
+  workspace: Workspace,
+  names: readonly string[],
+  fromStore: boolean,
+  now: Date,
+): Promise<void> {
+  const { plan, dir } = workspace;
   const { issued, renewable, store, history } = await synchronizePortal(plan, dir, now);
   const roster = await readRoster(plan, dir, now);
   const enrolments = [
@@ -110,7 +123,11 @@ async function recordRemovals(job: UserJob, names: readonly string[], fromStore:
 const without = <Named extends { readonly name: string }>(all: readonly Named[], names: readonly string[]): Named[] =>
   all.filter(({ name }) => !names.includes(name));
 
-async function changeRoster({ plan, dir, now }: UserJob, change: (roster: UserRoster) => UserRoster): Promise<void> {
+async function changeRoster(
+  { plan, dir }: Workspace,
+  now: Date,
+  change: (roster: UserRoster) => UserRoster,
+): Promise<void> {
   await writeRoster(dir, change(await readRoster(plan, dir, now)));
 }
 
@@ -119,37 +136,44 @@ async function changeRoster({ plan, dir, now }: UserJob, change: (roster: UserRo
  * @param fromStore whether they are deleted from the store too, now and after any restore
  * @throws WizardError `busy` · PkiError
  */
-export function revokeUsers(job: UserJob, names: readonly string[], fromStore: boolean): Promise<RevokedUsers> {
-  const { plan, dir, now } = job;
+export function revokeUsers(
+  workspace: Workspace,
+  names: readonly string[],
+  fromStore: boolean,
+  now: Date,
+): Promise<RevokedUsers> {
+  const { plan, dir } = workspace;
   return withLock(dir, {}, async () => {
-    await recordRemovals(job, names, fromStore);
+    await recordRemovals(workspace, names, fromStore, now);
     const view = await synchronizePortal(plan, dir, now);
     const choose = (ledger: Ledger) => [
       ...names.flatMap((name) => validUserCertificates(ledger, { name, plan }, now)),
       ...outlivingRemoval(ledger, view, now),
     ];
-    const revoked = (await hadCertificates(job, names)) ? await revokeChosen(job, choose) : nothingRevoked;
-    await changeRoster(job, (roster) => ({ ...roster, users: without(roster.users, names) }));
+    const revoked = (await hadCertificates(workspace, names, now))
+      ? await revokeChosen(workspace, choose, now)
+      : nothingRevoked;
+    await changeRoster(workspace, now, (roster) => ({ ...roster, users: without(roster.users, names) }));
     return { ...revoked, names, complete: view.journalRead };
   });
 }
 
 /** Users who never had a certificate are removed without the CA key, and so are all while DIR lacks it. */
-async function hadCertificates(job: UserJob, names: readonly string[]): Promise<boolean> {
-  const { plan, dir, now } = job;
+async function hadCertificates(workspace: Workspace, names: readonly string[], now: Date): Promise<boolean> {
+  const { plan, dir } = workspace;
   if (await needsCaImport(plan, dir)) return false;
   if ((await secondTrustedCaDir(dir)) !== undefined) return true;
-  return withDirLedger(job, (ledger) =>
+  return withDirLedger(workspace, (ledger) =>
     names.some((name) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0),
   );
 }
 
 /** Lets removed users stay in the store, because they were declared again outside the plan. Their certificates stay revoked. */
-export async function readmitUsers(job: UserJob, names: readonly string[]): Promise<void> {
+export async function readmitUsers(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
   const isReadmitted = ({ name, fromStore }: RemovedUser): boolean => fromStore && names.includes(name);
-  if (!(await readRoster(job.plan, job.dir, job.now)).removed.some(isReadmitted)) return;
-  await withLock(job.dir, {}, () =>
-    changeRoster(job, ({ users, removed }) => ({
+  if (!(await readRoster(workspace.plan, workspace.dir, now)).removed.some(isReadmitted)) return;
+  await withLock(workspace.dir, {}, () =>
+    changeRoster(workspace, now, ({ users, removed }) => ({
       users,
       removed: removed.map((each) => (isReadmitted(each) ? { ...each, fromStore: false } : each)),
     })),
@@ -157,11 +181,11 @@ export async function readmitUsers(job: UserJob, names: readonly string[]): Prom
 }
 
 /** Deletes the removal record of a name that turned out not to be a user. */
-export const deleteRemovalRecord = (job: UserJob, name: string): Promise<void> =>
-  changeRoster(job, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
+export const deleteRemovalRecord = (workspace: Workspace, name: string, now: Date): Promise<void> =>
+  changeRoster(workspace, now, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
 
 /** Records the plan's users. Those whose entries are missing stay recorded until they are revoked. Needs DIR's lock. */
-export async function recordPlannedUsers({ plan, dir, now }: UserJob): Promise<void> {
+export async function recordPlannedUsers({ plan, dir }: Workspace, now: Date): Promise<void> {
   const roster = await readRoster(plan, dir, now);
   const planned = plannedUsers(plan);
   const users = [
@@ -178,9 +202,13 @@ export async function recordPlannedUsers({ plan, dir, now }: UserJob): Promise<v
  * Revokes those of these users whose entries were deleted from the plan. Needs DIR's lock.
  * @returns undefined if there are none
  */
-async function revokeUsersDeletedFromPlan(job: UserJob, among: readonly string[]): Promise<RevokedUsers | undefined> {
-  const names = (await usersMissingFromPlan(job.plan, job.dir, job.now)).filter((name) => among.includes(name));
-  return names.length === 0 ? undefined : revokeUsers(job, names, false);
+async function revokeUsersDeletedFromPlan(
+  workspace: Workspace,
+  among: readonly string[],
+  now: Date,
+): Promise<RevokedUsers | undefined> {
+  const names = (await usersMissingFromPlan(workspace.plan, workspace.dir, now)).filter((name) => among.includes(name));
+  return names.length === 0 ? undefined : revokeUsers(workspace, names, false, now);
 }
 
 /**
@@ -190,11 +218,12 @@ async function revokeUsersDeletedFromPlan(job: UserJob, among: readonly string[]
  * @throws WizardError `answer-refused` for a name that single sign-on or an approved request owns
  */
 export async function revokeFormerHolders(
-  job: UserJob,
+  workspace: Workspace,
   names: readonly string[],
   issuedBy: 'portal' | 'any',
+  now: Date,
 ): Promise<RevokedUsers[]> {
-  const { plan, dir, now } = job;
+  const { plan, dir } = workspace;
   const fresh = without(
     names.map((name) => ({ name })),
     usersOf(plan).map(({ name }) => name),
@@ -205,14 +234,14 @@ export async function revokeFormerHolders(
   refuseLookAlikes(plan, names, owners);
   for (const [name, owner] of owners) if (names.includes(name)) throw nameOwnedError(name, owner);
   // A line may have been deleted from the plan without `quorate apply`.
-  const deleted = await revokeUsersDeletedFromPlan(job, names);
+  const deleted = await revokeUsersDeletedFromPlan(workspace, names, now);
   const ofPortal = new Set(view.issued.map(({ serial }) => serial));
   const isHeld = (ledger: Ledger, name: string): boolean =>
     view.renewable.some((each) => each.name === name) ||
     validUserCertificates(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
-  const held = await withDirLedger(job, (ledger) =>
+  const held = await withDirLedger(workspace, (ledger) =>
     fresh.map(({ name }) => name).filter((name) => !deleted?.names.includes(name) && isHeld(ledger, name)),
   );
-  const revoked = held.length === 0 ? undefined : await revokeUsers(job, held, false);
+  const revoked = held.length === 0 ? undefined : await revokeUsers(workspace, held, false, now);
   return [deleted, revoked].filter((each) => each !== undefined);
 }

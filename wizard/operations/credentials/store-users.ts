@@ -3,9 +3,8 @@ import { deleteUser } from '../../access/reconcile.js';
 import { deletePortalUserRecord } from '../../access/records/people.js';
 import { withRootClient } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
-import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 
 const timeoutMs = 10_000;
 
@@ -17,11 +16,8 @@ export type StoreDeletion =
   | { readonly failure: ClusterError | WizardError };
 
 /** Deleting a user ends their password and their tokens. A failure is returned, so that the caller can complete DIR's part. */
-export async function deleteStoreUsers(
-  { dir, signal }: Session,
-  plan: Plan,
-  names: readonly string[],
-): Promise<StoreDeletion> {
+export async function deleteStoreUsers(workspace: Workspace, names: readonly string[]): Promise<StoreDeletion> {
+  const { plan, dir, signal } = workspace;
   const deleteAll = async (client: EtcdClient): Promise<StoreDeletion> => {
     const known = new Set(await withTimeout(timeoutMs, signal, (late) => client.auth.userList({ signal: late })));
     const deleted = new Map<string, readonly string[]>();

@@ -1,20 +1,18 @@
 // Tries at every member what `endCredentials` has ended.
 
-import type { Plan } from '../../plan/plan.js';
 import type { Probe } from '../../probes/members.js';
 import { confirmRevocations } from '../../probes/revocations.js';
 import { confirmed, unverified, type Verification } from '../../probes/verification.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import type { EndedCredentials } from './end.js';
 
 export async function verifyEndedCredentials(
-  session: Session,
-  plan: Plan,
+  workspace: Workspace,
   { names, serials, passwords }: Pick<EndedCredentials, 'names' | 'serials' | 'passwords'>,
   more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
-  const { dir, signal, now } = session;
+  const { plan, dir, signal, now } = workspace;
   if (names.length + serials.length === 0) return [];
   const certificates = await withLock(dir, { signal }, () =>
     confirmRevocations(
@@ -36,5 +34,5 @@ export async function verifyEndedCredentials(
 }
 
 /** For commands that apply the whole plan: tries every revocation that is not confirmed yet. */
-export const verifyAllRevocations = (session: Session, plan: Plan): Promise<readonly Verification[]> =>
-  withLock(session.dir, { signal: session.signal }, () => confirmRevocations({ ...session, plan }, () => true));
+export const verifyAllRevocations = (workspace: Workspace): Promise<readonly Verification[]> =>
+  withLock(workspace.dir, { signal: workspace.signal }, () => confirmRevocations(workspace, () => true));

@@ -156,7 +156,7 @@ async function observeMembers(
     revocations,
     enforcement: accepting === undefined ? undefined : await enforcementSteps(workspace, accepting),
     servesKubernetesWithoutAuth: known?.authIsOn === false && (await hasKubernetesData(workspace)),
-    unfinishedRecovery: await findUnfinishedRecovery(plan, workspace),
+    unfinishedRecovery: await findUnfinishedRecovery(workspace),
     waitingRequests:
       known && ifReadable(await observeWaitingRequests(reachable, dir, workspace.now()).catch(asUnreadable)),
   };

@@ -16,7 +16,7 @@ import {
   outdatedControlPlaneHosts,
 } from '../../workspace/control-plane.js';
 import { kubeadmFolder, manifestFolder } from '../../workspace/layout.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 
 export function copyToControlPlaneHint(plan: Plan, dir: string): string {
   const folder = controlPlaneFolder(plan);
@@ -26,15 +26,15 @@ export function copyToControlPlaneHint(plan: Plan, dir: string): string {
 export const restartApiServerHint = `ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`;
 
 /** Uploads DIR/kubeadm to these hosts, if that is confirmed. @throws WizardError `host-failed` after it has tried all */
-export async function uploadToControlPlane(session: Session, plan: Plan, hosts: readonly string[]): Promise<void> {
-  const { report } = session;
+export async function uploadToControlPlane(workspace: Workspace, hosts: readonly string[]): Promise<void> {
+  const { report } = workspace;
   if (hosts.length === 0) return;
-  if (!(await session.confirm(`Upload the API server's certificate to ${hosts.join(', ')} over SSH now?`)))
+  if (!(await workspace.confirm(`Upload the API server's certificate to ${hosts.join(', ')} over SSH now?`)))
     return report.warn(
       `${hosts.join(', ')}: the API server's new files are not on the hosts yet: ${command('kubeadm --yes')}`,
     );
   const { deliverToControlPlane } = await import('./control-plane.js');
-  const { updated, withNewCa, failures } = await deliverToControlPlane(session, plan, hosts);
+  const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, hosts);
   if (updated.length > 0) report.say(`uploaded the API server's certificate to ${updated.join(', ')}`);
   if (withNewCa.length > 0)
     report.say(
@@ -55,15 +55,15 @@ export async function readBundleState(dir: string): Promise<BundleState> {
 }
 
 /** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
-export async function deliverBundles(session: Session, plan: Plan, before: BundleState): Promise<void> {
-  const { report, dir } = session;
+export async function deliverBundles(workspace: Workspace, before: BundleState): Promise<void> {
+  const { plan, report, dir } = workspace;
   const after = await readBundleState(dir);
   const deliver = runtimeFor(plan).texts.deliver(dir);
   if (after.manifests !== before.manifests && before.manifests !== '')
     report.sayOnce(`to install the changed files: ${deliver}`);
   if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;
   if (plan.controlPlane !== undefined)
-    return uploadToControlPlane(session, plan, await outdatedControlPlaneHosts(plan, dir));
+    return uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dir));
   if ((await controlPlaneCopies.read(dir))?.[manualCopyHost]?.serial !== after.apiServer?.serial)
     report.warn(`the API server has a new certificate: ${command('kubeadm')} says how to copy it`);
 }

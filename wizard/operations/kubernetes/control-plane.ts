@@ -16,7 +16,8 @@ import {
 } from '../../workspace/control-plane.js';
 import { kubeadmFolder } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
-import { type AddedUser, addUsers, type PlanEditOptions } from '../users/add.js';
+import type { Workspace } from '../../workspace.js';
+import { type AddedUser, addUsers } from '../users/add.js';
 
 interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
   /** The absolute path of the folder with the certificates. */
@@ -41,9 +42,9 @@ export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion
 }
 
 /** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
-export async function addControlPlane(options: PlanEditOptions, apiVersion: KubeadmVersion): Promise<ControlPlane> {
-  const { dir } = options;
-  const [{ plan, store }] = await addUsers(options, [
+export async function addControlPlane(session: Session, apiVersion: KubeadmVersion): Promise<ControlPlane> {
+  const { dir } = session;
+  const [{ plan, store }] = await addUsers(session, [
     { name: apiServerUser, roles: [rootUserAndRole], password: false },
   ]);
   const folder = join(dir, kubeadmFolder);
@@ -62,11 +63,10 @@ export interface ControlPlaneDelivery {
 
 /** Uploads DIR/kubeadm to these hosts. A failure on one host does not block the others. */
 export async function deliverToControlPlane(
-  session: Pick<Session, 'dir' | 'signal'>,
-  plan: Plan,
+  workspace: Workspace,
   hosts: readonly string[],
 ): Promise<ControlPlaneDelivery> {
-  const { dir, signal } = session;
+  const { plan, dir, signal } = workspace;
   const folder = controlPlaneFolder(plan);
   const files = await Promise.all(
     controlPlaneFiles.map(async ({ name, mode }) => ({
@@ -77,7 +77,7 @@ export async function deliverToControlPlane(
   );
   const delivery = { updated: [] as string[], withNewCa: [] as string[], failures: [] as WizardError[] };
   async function deliver(host: string): Promise<void> {
-    const shell = await openRootShell(plan, { name: host, host, ssh: host }, session);
+    const shell = await openRootShell(plan, { name: host, host, ssh: host }, workspace);
     const present = await readHostFiles(shell, folder, ['ca.crt', 'server.crt'], signal);
     if (present.has('server.crt')) {
       const what = `${host}: ${folder} has the certificates of an etcd that kubeadm runs there`;

@@ -12,7 +12,7 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { waitOptions } from '../../workspace/session.js';
-import { reopenWorkspace, type Workspace } from '../../workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
 import { applyPlanFiles } from '../plan-files.js';
 
@@ -70,7 +70,7 @@ async function joinCluster(workspace: Workspace, member: Member, options: Member
   const next = plan.members.some(({ name }) => name === member.name)
     ? plan
     : await editPlan(dir, addMemberEdit(member));
-  await applyPlanFiles(workspace, next);
+  await applyPlanFiles(openWorkspace(workspace, next));
   await deployMembershipChange(await reopenWorkspace(workspace), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';

@@ -13,6 +13,7 @@ import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { waitOptions } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { findRefusedEdits, throwRefusals } from '../edits/refusals.js';
 import { compareMemberLists } from '../member-state/unplanned.js';
 import { applyPlanFiles } from '../plan-files.js';
@@ -46,7 +47,7 @@ export const removeMember = (workspace: Workspace, name: string): Promise<Member
     throwRefusals(await findRefusedEdits(workspace));
     await ensureQuorum(workspace, name);
     const removal = await decommissionMember(workspace, name);
-    await applyPlanFiles(workspace, removal.plan);
+    await applyPlanFiles(openWorkspace(workspace, removal.plan));
     return removal;
   });
 

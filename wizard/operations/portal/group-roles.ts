@@ -2,10 +2,8 @@
 
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
 import { rollOut } from '../../rollout/rollout.js';
-import type { Session } from '../../workspace/session.js';
-import { openWorkspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { waitForPortal } from './background.js';
 import { warnOfPortalError } from './start.js';
 
@@ -16,22 +14,21 @@ export type GroupRolesUpload = 'uploaded' | 'skipped' | 'failed';
  * Uploads `portal.signIn.roles` and `blocked`. Asks no question, because the store already has these changes.
  * @param isOutdated whether the portal has reported other settings. If it does not respond, its host is inspected.
  */
-export async function uploadGroupRoles(session: Session, plan: Plan, isOutdated: boolean): Promise<GroupRolesUpload> {
-  const { report, dir } = session;
-  const workspace = openWorkspace(session, plan);
+export async function uploadGroupRoles(workspace: Workspace, isOutdated: boolean): Promise<GroupRolesUpload> {
+  const { plan, report, dir } = workspace;
   const member = plan.members.find(({ name }) => name === plan.portal?.member);
   if (member === undefined || !(await workspace.runtime.driver.isManaged(dir))) return 'skipped';
-  if (!isOutdated && (await isPortalRunning(plan, session))) return 'skipped';
+  if (!isOutdated && (await isPortalRunning(plan, workspace))) return 'skipped';
   try {
     const { facts, phases } = await rollOut(workspace, { members: [member], scopes: new Set(['group-roles']) });
     for (const { failure } of facts) if (failure !== undefined) throw failure;
     if (!phases.flat().some(({ kind }) => kind === 'upload')) return 'skipped';
   } catch (error) {
-    warnOfPortalError(session)(error);
+    warnOfPortalError(workspace)(error);
     report.warn(`the portal may have outdated roles of groups; once its host can be updated: ${command('apply')}`);
     return 'failed';
   }
   report.done(`uploaded the roles of groups to the portal on ${member.name}`);
-  if (!(await waitForPortal(plan, session))) report.warn(`the portal does not respond: ${command('doctor')}`);
+  if (!(await waitForPortal(plan, workspace))) report.warn(`the portal does not respond: ${command('doctor')}`);
   return 'uploaded';
 }

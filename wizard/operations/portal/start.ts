@@ -2,57 +2,59 @@
 
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { WizardError } from '../../errors/errors.js';
-import type { Plan, PortalSettings } from '../../plan/plan.js';
+import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
 import { rolloutLines } from '../../rollout/describe.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Session } from '../../workspace/session.js';
-import { openWorkspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { startPortalUnit } from '../deploy/hosts.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.js';
 
 /** Starts the installed portal's unit, which may have been stopped or have failed. @throws WizardError `host-failed`, `not-running` */
-export async function startPortalOnHost(session: Session, plan: Plan): Promise<void> {
+export async function startPortalOnHost(workspace: Workspace): Promise<void> {
+  const { plan } = workspace;
   const member = plan.members.find(({ name }) => name === plan.portal?.member);
-  if (member === undefined || plan.portal === undefined || (await isPortalRunning(plan, session))) return;
-  const layout = runtimeFor(plan).layout.hostLayout();
-  await startPortalUnit(openWorkspace(session, plan), member);
-  session.report.progress('waiting for the portal');
-  if (await waitForPortal(plan, session)) return session.report.say(`started the portal on ${member.name}`);
+  if (member === undefined || plan.portal === undefined || (await isPortalRunning(plan, workspace))) return;
+  const layout = workspace.runtime.layout.hostLayout();
+  await startPortalUnit(workspace, member);
+  workspace.report.progress('waiting for the portal');
+  if (await waitForPortal(plan, workspace)) return workspace.report.say(`started the portal on ${member.name}`);
   throw new WizardError('not-running', `the portal on ${member.name} does not respond at ${portalUrl(plan.portal)}`, {
     hint: `open port ${plan.portal.port} in its firewall or security group; its log on that host: journalctl --unit=${layout.prefix}-portal`,
   });
 }
 
 /** Asks again if the deployment would do more than upload files. */
-async function deployPortal(session: Session, plan: Plan): Promise<void> {
+async function deployPortal(workspace: Workspace): Promise<void> {
+  const { plan } = workspace;
   const { deploy } = await import('../deploy/deploy.js');
-  const { error } = await deploy(openWorkspace(session, plan), {
+  const { error } = await deploy(workspace, {
     members: plan.members.filter(({ name }) => name === plan.portal?.member),
     async review(rollout) {
       if (rollout.phases.flat().every(({ kind }) => kind === 'upload' || kind === 'verify')) return;
-      for (const line of rolloutLines(rollout)) session.report.say(line);
-      if (!(await session.confirm('That host has other pending changes. Run all these steps?')))
+      for (const line of rolloutLines(rollout)) workspace.report.say(line);
+      if (!(await workspace.confirm('That host has other pending changes. Run all these steps?')))
         throw new WizardError('cancelled', 'no host was changed');
     },
   });
   if (error !== undefined) throw error;
-  await startPortalOnHost(session, plan);
+  await startPortalOnHost(workspace);
 }
 
 /** Returns once it responds. @throws WizardError `not-running`, and like `deploy` */
-export async function startPortal(session: Session, plan: Plan, portal: PortalSettings): Promise<void> {
-  session.report.progress('starting the portal');
-  if (portal.member !== undefined) await deployPortal(session, plan);
-  else await withLock(session.dir, session, () => startBackgroundPortal(plan, session));
-  session.report.done(`the portal is running at ${portalUrl(portal)}`);
+export async function startPortal(workspace: Workspace, portal: PortalSettings): Promise<void> {
+  const { plan } = workspace;
+  workspace.report.progress('starting the portal');
+  if (portal.member !== undefined) await deployPortal(workspace);
+  else await withLock(workspace.dir, workspace, () => startBackgroundPortal(plan, workspace));
+  workspace.report.done(`the portal is running at ${portalUrl(portal)}`);
   // Its CA may expire years before the members' certificates.
-  if (portal.member !== undefined && !isLongLived(plan) && (await findRenewalGap(plan, session)) !== undefined)
-    session.report.warn(
-      `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, session.dir)}`,
+  if (portal.member !== undefined && !isLongLived(plan) && (await findRenewalGap(plan, workspace)) !== undefined)
+    workspace.report.warn(
+      `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, workspace.dir)}`,
     );
 }
 
@@ -66,7 +68,8 @@ export const warnOfPortalError =
   };
 
 /** Starts the portal again if it has run in the background. The members are useful without it. */
-export async function resumePortal(plan: Plan, session: Session): Promise<void> {
-  if (plan.portal === undefined || !(await hadBackgroundPortal(session.dir))) return;
-  await startPortal(session, plan, plan.portal).catch(warnOfPortalError(session));
+export async function resumePortal(workspace: Workspace): Promise<void> {
+  const { plan } = workspace;
+  if (plan.portal === undefined || !(await hadBackgroundPortal(workspace.dir))) return;
+  await startPortal(workspace, plan.portal).catch(warnOfPortalError(workspace));
 }

@@ -2,7 +2,7 @@ import { findExistingPortalFolder } from '../../access/records/existing-portal.j
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { readPortalFile } from '../../artifacts/portal.js';
 import type { Plan } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
 import { scriptUpgradeCommand } from './script.js';
 
@@ -16,11 +16,8 @@ export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalA
 }
 
 /** Names the users whose kits can't renew since the portal's address or TLS key has changed. */
-export async function warnOfStrandedKits(
-  { report, dir, now }: Session,
-  plan: Plan,
-  before: PortalAddress | undefined,
-): Promise<void> {
+export async function warnOfStrandedKits(workspace: Workspace, before: PortalAddress | undefined): Promise<void> {
+  const { plan, report, dir, now } = workspace;
   const after = before && (await readPortalTarget(plan, dir));
   if (before === undefined || after === undefined || (before.url === after.url && before.pin === after.pin)) return;
   const devices = (await synchronizePortal(plan, dir, now())).devices.filter(

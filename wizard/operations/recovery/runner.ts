@@ -102,7 +102,7 @@ export class RecoveryRunner {
 
   async #apply(plan: Plan): Promise<void> {
     this.#workspace = openWorkspace(this.#workspace, plan);
-    await applyPlanFiles(this.#workspace, plan);
+    await applyPlanFiles(this.#workspace);
     this.#isApplied = true;
     this.#opened = undefined;
   }
@@ -244,7 +244,7 @@ export class RecoveryRunner {
     const before = await readRestoreRecord(dir);
     const stage = async (snapshot: SnapshotFile): Promise<void> => {
       report.progress('restoring');
-      const result = await stageRestore((await this.#target()).plan, { ...snapshot, dir, signal, progress: () => {} });
+      const result = await stageRestore(await this.#target(), { ...snapshot, signal, progress: () => {} });
       this.#unstage = () => writeRestoreRecord(dir, before).then(() => deleteRestoredData(dir));
       this.#options.onRestored(result);
     };

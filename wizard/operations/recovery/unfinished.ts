@@ -1,20 +1,19 @@
 import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
 import { membersAwaitingRebuild } from '../../workspace/rebuild-record.js';
 import { readRestoreRecord } from '../../workspace/restore-record.js';
-import type { Session } from '../../workspace/session.js';
 import { isReplacingData } from '../../workspace/staged-data.js';
+import type { Workspace } from '../../workspace.js';
 import { describeAbsentMembers } from '../member-state/unplanned.js';
 import { findResponders } from './live-clusters.js';
 
 /** What `quorate recover` has left to do. @param absent the members of the plan that the running cluster lacks */
 export async function findUnfinishedRecovery(
-  plan: Plan,
-  { dir, signal, now }: Pick<Session, 'dir' | 'signal' | 'now'>,
+  workspace: Workspace,
   absent: readonly string[] = [],
 ): Promise<string | undefined> {
+  const { plan, dir, signal, now } = workspace;
   if (!(await runtimeFor(plan).driver.isManaged(dir))) return undefined;
   const returned = await findResponders({ plan, dir, signal }, await readAbandonedHosts(plan, dir, now()));
   if (returned.length > 0)
@@ -27,11 +26,7 @@ export async function findUnfinishedRecovery(
   return awaited.length === 0 ? undefined : `an interrupted recovery has taken ${awaited.join(', ')} out of the plan`;
 }
 
-export async function warnOfUnfinishedRecovery(
-  session: Session,
-  plan: Plan,
-  absent?: readonly string[],
-): Promise<void> {
-  const what = await findUnfinishedRecovery(plan, session, absent);
-  if (what !== undefined) session.report.warn(`${what}; to repair it: ${command('recover')}`);
+export async function warnOfUnfinishedRecovery(workspace: Workspace, absent?: readonly string[]): Promise<void> {
+  const what = await findUnfinishedRecovery(workspace, absent);
+  if (what !== undefined) workspace.report.warn(`${what}; to repair it: ${command('recover')}`);
 }

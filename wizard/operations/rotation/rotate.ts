@@ -45,7 +45,7 @@ import { acceptsClientCertificate, issueProbeCertificate, servesCertificatesFrom
 import { revokeReplacedCas } from './replaced-cas.js';
 import { requireLoadableCa } from './trial.js';
 
-interface RotateOptions extends Workspace, Pick<NewAuthorityOptions, 'supplied' | 'newKeys' | 'confirmWarnings'> {
+interface RotationRequest extends Pick<NewAuthorityOptions, 'supplied' | 'newKeys' | 'confirmWarnings'> {
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
   readonly finish: boolean;
   /** Called before the first change that locks out clients with old kits. Reject to abort. */
@@ -53,6 +53,8 @@ interface RotateOptions extends Workspace, Pick<NewAuthorityOptions, 'supplied' 
   /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
   readonly syncPortal: () => Promise<unknown>;
 }
+
+type RotateOptions = Workspace & RotationRequest;
 
 /**
  * Replaces the CA. The first run makes members and client kits trust both CAs, and gives the kits certificates of the new one; members
@@ -62,8 +64,8 @@ interface RotateOptions extends Workspace, Pick<NewAuthorityOptions, 'supplied' 
  * @returns whether the rotation is complete
  * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
  */
-export const runCaRotation = (options: RotateOptions): Promise<boolean> =>
-  withLock(options.dir, options, () => takeStages(options));
+export const runCaRotation = (workspace: Workspace, request: RotationRequest): Promise<boolean> =>
+  withLock(workspace.dir, workspace, () => takeStages({ ...workspace, ...request }));
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
   const { dir, finish, supplied, report } = options;

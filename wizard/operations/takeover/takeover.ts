@@ -117,6 +117,6 @@ export async function deployWithTakeover(workspace: Workspace, options: DeployOp
   const plan = await editPlan(dir, takeover.edit);
   await recordFoundCertificates(plan, dir, now());
   await importRevocations(workspace, takeover.revocations);
-  await applyPlanFiles(workspace, plan);
+  await applyPlanFiles(openWorkspace(workspace, plan));
   return run(plan, { review: async () => {} });
 }

@@ -1,11 +1,12 @@
 import { engineFor } from '../../engine/engines.js';
 import { command } from '../../errors/hints.js';
-import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
 import { hasTimer } from './timer.js';
 
 /** Neither engine has grants that expire, so something has to run at that time. */
-export async function explainGrantExpiry({ report, dir }: Pick<Session, 'report' | 'dir'>, plan: Plan): Promise<void> {
+export async function explainGrantExpiry(workspace: Workspace): Promise<void> {
+  const { plan, report, dir } = workspace;
   if (!engineFor(plan).closesRevokedConnections)
     report.say('watches that are open at the end date continue until their connection closes, or the members restart');
   const fallback = hasHostUpkeep(plan) ? "the hosts' upkeep does within an hour" : 'the next quorate upkeep does';

@@ -11,6 +11,7 @@ import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { isInFuture } from '../../util/clock-skew.js';
 import { pluralize } from '../../util/format.js';
 import { dirCopyFileName, localCopyPath, readDirCopyHeader } from '../../workspace/dir-copy.js';
+import type { Session } from '../../workspace/session.js';
 import { StateSection } from '../../workspace/state.js';
 import { copyOffSite, type OffSiteCopyOptions } from './off-site.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
@@ -18,7 +19,7 @@ import type { UpkeepJob, UpkeepTask } from './task.js';
 const hourMs = 3_600_000;
 
 /** Where backups go, on the machine with DIR or on a member's host. */
-export interface BackupContext extends Pick<UpkeepJob, 'did'>, Pick<UpkeepJob['context'], 'dir' | 'signal' | 'now'> {
+export interface BackupContext extends Pick<UpkeepJob, 'did'>, Pick<Session, 'dir' | 'signal' | 'now'> {
   readonly cluster: string;
   readonly backups: HostUpkeepSettings['backups'];
 }
@@ -72,8 +73,8 @@ export async function uploadDirCopy(site: BackupContext, path: string): Promise<
 }
 
 /** Runs on the machine with DIR. Skips the plan's backup command if the hosts run it. */
-export const backupTask: UpkeepTask = async ({ context, plan, did, hasFailed }) => {
-  const { dir, now } = context;
+export const backupTask: UpkeepTask = async ({ workspace, did, hasFailed }) => {
+  const { plan, dir, now } = workspace;
   const { folder: given, keep, everyHours, command } = backupSettings(plan);
   const backups = {
     folder: backupFolder(plan, dir),
@@ -84,7 +85,7 @@ export const backupTask: UpkeepTask = async ({ context, plan, did, hasFailed }) 
     recipients: [...backupRecipients(plan)],
     ...(command !== undefined && !hasHostUpkeep(plan) && { command }),
   };
-  const site = { ...context, did, cluster: plan.cluster.name, backups };
+  const site = { ...workspace, did, cluster: plan.cluster.name, backups };
   for (const { path, savedAt } of await listBackupsIn(backups.folder, site.cluster))
     if (isInFuture(savedAt, now()))
       did(`warning: ignored ${path}, which is dated in the future; ${futureBackupHint(path)}`);

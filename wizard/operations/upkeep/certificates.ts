@@ -23,16 +23,16 @@ import type { UpkeepJob, UpkeepTask } from './task.js';
 
 /** Renews what has a third of its lifetime left and whose key is in DIR, and reports what needs manual renewal. */
 export const renewCertificates: UpkeepTask = async (job) => {
-  const { dir, now, signal } = job.context;
-  if (await needsCaImport(job.plan, dir)) return reportRemaining(job);
+  const { plan, dir, now, signal } = job.workspace;
+  if (await needsCaImport(plan, dir)) return reportRemaining(job);
   const signing = await readLimitingCa(dir, pkiFolder);
   // Nothing was issued yet.
   if (signing === undefined) return;
   const servers = await serverCaFolder(dir);
   const outgoing = servers === pkiFolder ? undefined : await readLimitingCa(dir, servers);
   await withLock(dir, { command: 'upkeep', signal }, async () => {
-    const held = await readManagedCertificates(job.plan, dir, now());
-    if (hasCluster(job.plan)) reportMissing(job, held);
+    const held = await readManagedCertificates(plan, dir, now());
+    if (hasCluster(plan)) reportMissing(job, held);
     const { certificate: ca } = await readSigningCa(dir);
     const early = held.filter(
       ({ standing, certificate }) => standing === 'current' && certificate && now() >= earlyRenewalTime(certificate),
@@ -61,7 +61,7 @@ function reportMissing(job: UpkeepJob, held: readonly ManagedCertificate[]): voi
 
 /** Failed renewals were reported above, and the other kinds belong to later tasks. */
 async function reportRemaining(job: UpkeepJob): Promise<void> {
-  const inventory = await collectInventory(job.plan, job.context, { only: 'dir' });
+  const inventory = await collectInventory(job.workspace.plan, job.workspace, { only: 'dir' });
   reportExpiry(
     job,
     inventory.filter(({ kind }) => ['ca', 'supplied', 'copy', 'single'].includes(kind)),
@@ -76,8 +76,8 @@ async function readLimitingCa(dir: string, folder: string): Promise<Certificate 
 }
 
 /** Renews one certificate. A failure is reported, and does not block the others. */
-async function renewOne({ context, did, failed }: UpkeepJob, held: ManagedCertificate): Promise<void> {
-  const { dir, now, passphrases, signal } = context;
+async function renewOne({ workspace, did, failed }: UpkeepJob, held: ManagedCertificate): Promise<void> {
+  const { dir, now, passphrases, signal } = workspace;
   const options = { dir, held: [held], days: undefined, newKey: false, now, passphrases, signal, progress: () => {} };
   try {
     const notes = await renewManagedCertificates(options);

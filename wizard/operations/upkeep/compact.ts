@@ -7,6 +7,7 @@ import { withRootClient } from '../../client/client.js';
 import { compactTo, currentRevision } from '../../client/maintenance.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { isInFuture } from '../../util/clock-skew.js';
+import type { Session } from '../../workspace/session.js';
 import { StateSection } from '../../workspace/state.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
@@ -20,7 +21,7 @@ const lastMark = new StateSection('compaction', markSchema);
 /** Compacts history older than a day, up to the revision that an earlier run recorded in `dir`. */
 export async function compactOldHistory(
   client: EtcdClient,
-  { dir, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<UpkeepJob['context'], 'dir' | 'now' | 'signal'>,
+  { dir, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<Session, 'dir' | 'now' | 'signal'>,
 ): Promise<void> {
   const noted = await lastMark.read(dir);
   // A mark of unknown age is replaced.
@@ -34,7 +35,8 @@ export async function compactOldHistory(
   await lastMark.write(dir, next);
 }
 
-export const compactionTask: UpkeepTask = async ({ context, plan, did }) => {
+export const compactionTask: UpkeepTask = async ({ workspace, did }) => {
+  const { plan, dir } = workspace;
   if (plan.upkeep?.keepHistory === true || hasHostUpkeep(plan)) return;
-  return withRootClient(plan, context.dir, (client) => compactOldHistory(client, { ...context, did }));
+  return withRootClient(plan, dir, (client) => compactOldHistory(client, { ...workspace, did }));
 };

@@ -14,8 +14,8 @@ export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Prom
 }
 
 /** Defragments members that have much unused space. */
-export const defragmentationTask: UpkeepTask = async ({ context, plan, did }) => {
-  const { dir, signal } = context;
+export const defragmentationTask: UpkeepTask = async ({ workspace, did }) => {
+  const { plan, dir, signal } = workspace;
   return withRootClient(plan, dir, async (client) => {
     await failOnAlarm(client, signal);
     if (hasHostUpkeep(plan)) return;

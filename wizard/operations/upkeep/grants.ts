@@ -10,7 +10,8 @@ import type { UpkeepTask } from './task.js';
 const timeoutMs = 120_000;
 
 /** Revokes expired grants, and records in the history what was changed directly in the store. */
-export const revokeExpiredGrants: UpkeepTask = async ({ context: { dir, now, signal }, plan, did, warn }) => {
+export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) => {
+  const { plan, dir, now, signal } = workspace;
   const job = { plan, dir, now: now(), isUnattended: true };
   try {
     const { expired } = await withRootClient(plan, dir, (client) =>
@@ -19,7 +20,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ context: { dir, now, sig
     for (const { user, role } of expired) did(`revoked role ${role} from user ${user}: its end date has passed`);
     if (expired.length === 0) return;
     const users = expired.map(({ user }) => user);
-    const open = (await observeOpenConnections({ dir, signal }, plan, users)) ?? [];
+    const open = (await observeOpenConnections(workspace, users)) ?? [];
     for (const warning of await openConnectionWarnings(plan, dir, open)) warn(warning);
   } catch (error) {
     // Other tasks report a cluster that is down.

@@ -7,7 +7,6 @@ import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { withLock } from '../../workspace/lock.js';
-import { openWorkspace, type Workspace } from '../../workspace.js';
 import { deliverToControlPlane } from '../kubernetes/control-plane.js';
 import { renewKubeadmCertificates } from '../kubernetes/kubeadm-certificates.js';
 import { reportExpiry } from './expiry.js';
@@ -15,11 +14,11 @@ import type { UpkeepJob, UpkeepTask } from './task.js';
 
 /** Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use theirs. */
 export const deliverCertificates: UpkeepTask = async (job) => {
-  const workspace = openWorkspace(job.context, job.plan);
+  const { workspace } = job;
   const { plan, dir, runtime } = workspace;
   await withLock(dir, { command: 'upkeep', signal: workspace.signal }, async () => {
     await updateBundles(plan, dir);
-    await updateControlPlane(job, workspace);
+    await updateControlPlane(job);
   });
   const pending = (await runtime.driver.pendingChanges(dir))
     .filter(({ scope }) => scope === 'certificates')
@@ -30,12 +29,12 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     if (uploads.length > 0)
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  if (await runtime.driver.isManaged(dir)) await checkReachable(job, workspace);
-  await checkCertificatesInUse(job, workspace);
+  if (await runtime.driver.isManaged(dir)) await checkReachable(job);
+  await checkCertificatesInUse(job);
 };
 
 /** Detects a broken SSH login before a renewal depends on it. */
-async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Promise<void> {
+async function checkReachable({ workspace, failed }: UpkeepJob): Promise<void> {
   const driver = await workspace.runtime.driver.openRollout(workspace, {
     members: workspace.plan.members,
     scopes: new Set(),
@@ -45,20 +44,21 @@ async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Prom
     if (failure !== undefined) failed(new WizardError('host-failed', failure.message, { hint }));
 }
 
-async function updateControlPlane({ did, failed }: UpkeepJob, workspace: Workspace): Promise<void> {
+async function updateControlPlane({ workspace, did, failed }: UpkeepJob): Promise<void> {
   const { plan, dir } = workspace;
   const hosts = await outdatedControlPlaneHosts(plan, dir);
   if (hosts.length === 0) return;
-  const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, plan, hosts);
+  const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, hosts);
   if (updated.length > 0) did(`uploaded the API server's certificate to ${updated.join(', ')}`);
   if (withNewCa.length > 0) did(`the API servers of ${withNewCa.join(', ')} need a restart to read the new CA`);
   failures.forEach(failed);
 }
 
 /** Renews kubeadm's certificates, and reports what else is due outside DIR. */
-async function checkCertificatesInUse(job: UpkeepJob, workspace: Workspace): Promise<void> {
+async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
+  const { workspace } = job;
   const { plan, dir, runtime, signal } = workspace;
-  const inventory = await collectInventory(plan, job.context, { only: 'live', mayAsk: true });
+  const inventory = await collectInventory(plan, workspace, { only: 'live', mayAsk: true });
   const inUse = inventory.filter(({ kind }) => ['served', 'kubeadm', 'control-plane', 'device'].includes(kind));
   const renewable =
     runtime.layout.kubeadmPki === undefined
@@ -85,8 +85,8 @@ async function checkCertificatesInUse(job: UpkeepJob, workspace: Workspace): Pro
 }
 
 /** Files that are delivered manually are reported at once, long before the served certificate is due. */
-function reportUndelivered({ plan, failed }: UpkeepJob, inUse: readonly InventoryEntry[]): void {
-  for (const { name } of plan.members) {
+function reportUndelivered({ workspace, failed }: UpkeepJob, inUse: readonly InventoryEntry[]): void {
+  for (const { name } of workspace.plan.members) {
     const served = inUse.find((each) => each.name === servedName(`${name}/server`));
     if (served?.certificate !== undefined)
       failed(

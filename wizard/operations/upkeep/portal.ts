@@ -11,13 +11,10 @@ import type { UpkeepJob } from './task.js';
 /**
  * Renews the portal's CA, which the portal reloads automatically, and records its issued certificates in the ledger.
  */
-export async function renewPortalCa(
-  { context, plan, did }: Pick<UpkeepJob, 'context' | 'plan' | 'did'>,
-  caExpiry: Date,
-): Promise<void> {
-  const { dir, now, passphrases } = context;
+export async function renewPortalCa({ workspace, did }: UpkeepJob, caExpiry: Date): Promise<void> {
+  const { plan, dir, now, passphrases } = workspace;
   const view = await synchronizePortal(plan, dir, now());
-  const { result } = await revokeCertificatesOfRemovedUsers({ dir, passphrases, plan, now: now() }, view);
+  const { result } = await revokeCertificatesOfRemovedUsers(workspace, view, now());
   if (result.length > 0)
     did(`revoked certificates that the portal had issued to removed users or devices: ${result.join(', ')}`);
   const authority = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority');

@@ -8,12 +8,12 @@ import { pkiFolder } from '../../workspace/layout.js';
 import type { UpkeepTask } from './task.js';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */
-export const renewCrl: UpkeepTask = async ({ context, plan, did }) => {
-  const { dir, now, passphrases } = context;
+export const renewCrl: UpkeepTask = async ({ workspace, did }) => {
+  const { plan, dir, now, passphrases } = workspace;
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
   if (!(await pathExists(authority))) return;
   const [list, isPending] = await withDirLedgers(
-    context,
+    workspace,
     (ledgers) => [ledgers[0].listState(), ledgers.some((ledger) => ledger.listState().pending)] as const,
   );
   const isDue = isPending || expiresSoon(list, (await readCertificate(authority)).notAfter, now());

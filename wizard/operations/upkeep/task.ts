@@ -1,10 +1,8 @@
-import type { Plan } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 
 /** The context of an upkeep task. */
 export interface UpkeepJob {
-  readonly context: Session;
-  readonly plan: Plan;
+  readonly workspace: Workspace;
   /** Whether this task failed the last time. */
   readonly hasFailed: boolean;
   /** Reports a completed action. */

@@ -1,5 +1,4 @@
 import { withDir } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../workspace/session.js';
 import {
   readUpkeepResults,
@@ -10,6 +9,7 @@ import {
   upkeepTasksOf,
   writeUpkeepResults,
 } from '../../workspace/upkeep-record.js';
+import type { Workspace } from '../../workspace.js';
 import { backupTask } from './backups.js';
 import { renewCertificates } from './certificates.js';
 import { compactionTask } from './compact.js';
@@ -36,12 +36,11 @@ export interface UpkeepListener {
 
 /** Runs the tasks that are due; a failure in one does not stop the others. @throws the reason of the signal */
 export async function runUpkeep(
-  context: Session,
-  plan: Plan,
+  workspace: Workspace,
   listener: UpkeepListener,
   { isManual = false } = {},
 ): Promise<UpkeepResults> {
-  const { dir, now, signal } = context;
+  const { plan, dir, now, signal } = workspace;
   let results = await readUpkeepResults(dir);
   for (const name of upkeepTasksOf(plan)) {
     const before = results[name];
@@ -49,8 +48,7 @@ export async function runUpkeep(
     const errors: string[] = [];
     const warnings: string[] = [];
     const job: UpkeepJob = {
-      context,
-      plan,
+      workspace,
       hasFailed: before?.failingSince !== undefined,
       did: (text) => {
         did.push(text);
@@ -58,7 +56,7 @@ export async function runUpkeep(
       },
       warn: (text) => {
         warnings.push(text);
-        context.report.say(`warning: ${text}`);
+        workspace.report.say(`warning: ${text}`);
       },
       failed: (error) => {
         errors.push(error instanceof Error ? error.message : String(error));

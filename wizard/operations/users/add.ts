@@ -16,10 +16,11 @@ import { confirmRevocations, expectRejection } from '../../probes/revocations.js
 import { kitProbe, userRolesProbe } from '../../probes/users.js';
 import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import type { AuthorityContext } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { certificatesOutsideKit, hasRevokedKit, revokedCertificatesOf } from '../credentials/certificates.js';
 import { addUserAccess, updateGrants } from '../credentials/grants.js';
 import { printRevokedUsers } from '../credentials/reconcile-report.js';
@@ -28,19 +29,6 @@ import { deliverRevocations } from '../deliver-certificates.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { withProposedRole } from './own-role.js';
 import { loginFieldsFor } from './password-login.js';
-
-export interface PlanEditOptions extends AuthorityContext {
-  readonly now: Date;
-  readonly signal: AbortSignal;
-  readonly session: Session;
-}
-
-/** The whole edit counts as made at one time. */
-export const createPlanEditOptions = (session: Session): PlanEditOptions & Omit<Session, 'now'> => ({
-  ...session,
-  now: session.now(),
-  session,
-});
 
 type NonEmpty<T> = readonly [T, ...T[]];
 
@@ -57,12 +45,10 @@ export interface AddedUser {
  * Adds users to the plan, creates their client kits, and adds them to the store if the cluster runs. Safe to repeat.
  * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
  */
-export async function addUsers(
-  options: PlanEditOptions,
-  wanted: NonEmpty<User>,
-  newRole?: Role,
-): Promise<NonEmpty<AddedUser>> {
-  const { dir, signal, session } = options;
+export async function addUsers(session: Session, wanted: NonEmpty<User>, newRole?: Role): Promise<NonEmpty<AddedUser>> {
+  const { dir, signal } = session;
+  // The whole edit counts as made at one time.
+  const now = session.now();
   for (const { name } of wanted) {
     const finding = userNameRule(name);
     if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
@@ -72,17 +58,17 @@ export async function addUsers(
     const before = await previewPlanEdit(dir, (text) => text);
     const names = wanted.map(({ name }) => name);
     for (const name of names) refuseInvitedUser(before, name);
-    const login = await loginFieldsFor(session, before, names);
+    const login = await loginFieldsFor(openWorkspace(session, before), names);
     const users = wanted.map((user) => ({ ...user, ...login }));
     const edit: PlanEdit = (text, plan) => addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
     const planned = new Set(usersOf(before).map(({ name }) => name));
-    await revokeAccessOfReusedNames(options, edit, users, 'portal');
+    await revokeAccessOfReusedNames(session, edit, users, 'portal', now);
     for (const { name } of users) if (planned.has(name)) await refuseRevokedKit(dir, name);
-    const plan = await editPlan(dir, edit, invalidUserError);
-    await applyPlanFiles(session, plan, { users: names });
-    const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(plan, { ...wanted[0], ...login }, options)];
-    for (const user of users.slice(1)) added.push(await addUserToStore(plan, user, options));
-    if (added.some(({ store }) => store.reached)) await recordUserGrants(options, plan, users);
+    const workspace = openWorkspace(session, await editPlan(dir, edit, invalidUserError));
+    await applyPlanFiles(workspace, { users: names });
+    const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(workspace, { ...wanted[0], ...login }, now)];
+    for (const user of users.slice(1)) added.push(await addUserToStore(workspace, user, now));
+    if (added.some(({ store }) => store.reached)) await recordUserGrants(workspace, users, now);
     return added;
   });
 }
@@ -115,9 +101,9 @@ export async function verifyAddedUsers(session: Session, added: NonEmpty<AddedUs
 
 /** Records in the history which roles these users have now. @throws ClusterError */
 export async function recordUserGrants(
-  { dir, now, signal }: PlanEditOptions,
-  plan: Plan,
+  { plan, dir, signal }: Workspace,
   users: readonly Pick<User, 'name'>[],
+  now: Date,
 ): Promise<void> {
   const filter = { level: 'decisions', users: users.map(({ name }) => name) } as const;
   await withRootClient(plan, dir, (client) =>
@@ -129,40 +115,40 @@ export async function recordUserGrants(
  * Call before `edit` adds users to the plan. Ensures that former users with the same names do not gain their access.
  */
 export async function revokeAccessOfReusedNames(
-  options: PlanEditOptions,
+  session: Session,
   edit: PlanEdit,
   users: readonly Pick<User, 'name'>[],
   issuedBy: 'portal' | 'any',
+  now: Date,
 ): Promise<void> {
+  const { dir } = session;
   let before: Plan | undefined;
   const noting: PlanEdit = (text, plan) => {
     before = plan;
     return edit(text, plan);
   };
-  await requireIssuable(options.dir, await previewPlanEdit(options.dir, noting, invalidUserError));
+  await requireIssuable(dir, await previewPlanEdit(dir, noting, invalidUserError));
   if (before === undefined) return;
-  await requireCa(before, options.dir);
+  await requireCa(before, dir);
+  const workspace = openWorkspace(session, before);
   const names = users.map(({ name }) => name);
-  for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
-    await printRevokedUsers(options.session, before, revoked, 'earlier users with the same name');
+  for (const revoked of await revokeFormerHolders(workspace, names, issuedBy, now))
+    await printRevokedUsers(workspace, revoked, 'earlier users with the same name');
   const known = new Set(usersOf(before).map(({ name }) => name));
-  await requireUnusedNames(
-    options,
-    before,
-    names.filter((name) => !known.has(name)),
-  );
+  const added = names.filter((name) => !known.has(name));
+  await requireUnusedNames(workspace, added, now);
 }
 
 /** Tries whether the revoked certificates with these names are rejected. @throws WizardError `answer-refused` */
-async function requireUnusedNames({ session, dir, now }: PlanEditOptions, plan: Plan, names: readonly string[]) {
+async function requireUnusedNames(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
+  const { plan, dir } = workspace;
   const revoked = names.length === 0 ? [] : await revokedCertificatesOf(plan, dir, names, now);
-  const target = { ...session, plan };
   if (revoked.length > 0) {
-    await expectRejection(session, plan, revoked);
-    await deliverRevocations(session, plan);
-    await confirmRevocations(target, ({ subject }) => names.includes(subject));
+    await expectRejection(workspace, plan, revoked);
+    await deliverRevocations(workspace);
+    await confirmRevocations(workspace, ({ subject }) => names.includes(subject));
   }
-  await refuseReadmission(target, names);
+  await refuseReadmission(workspace, names);
 }
 
 /** @throws WizardError `answer-refused` */
@@ -180,12 +166,9 @@ export const addUsersEdit =
     users.reduce((text, user) => addUserToPlanText(text, plan, user), before);
 
 /** Adds a user who is in the plan and in DIR. */
-export async function addUserToStore(
-  plan: Plan,
-  user: User,
-  { dir, now, signal }: PlanEditOptions,
-): Promise<AddedUser> {
-  const store = await syncUserToStore(plan, user, dir, signal);
+export async function addUserToStore(workspace: Workspace, user: User, now: Date): Promise<AddedUser> {
+  const { plan, dir } = workspace;
+  const store = await syncUserToStore(workspace, user);
   return { user, plan, store, others: await certificatesOutsideKit({ name: user.name, plan }, dir, now) };
 }
 
@@ -252,12 +235,7 @@ export const authDisabledWarning = (name: string): string =>
   `auth is disabled, so ${name} has all permissions and can read, change and delete every key, whatever the roles say; to enable auth: ${command('bootstrap')}`;
 
 /** Creates the user with their roles in the store, if the cluster runs. @throws ClusterError if a running cluster rejects it */
-export async function syncUserToStore(
-  plan: Plan,
-  user: User,
-  dir: string,
-  signal: AbortSignal,
-): Promise<UserSyncResult> {
+export async function syncUserToStore({ plan, dir, signal }: Workspace, user: User): Promise<UserSyncResult> {
   try {
     return await withRootClient(plan, dir, (client) =>
       withTimeout(timeoutMs, signal, async (late) => {

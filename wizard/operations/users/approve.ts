@@ -26,6 +26,8 @@ import { quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import type { Session } from '../../workspace/session.js';
+import { openWorkspace } from '../../workspace.js';
 import { applyPlanFiles } from '../plan-files.js';
 import {
   type AddedUser,
@@ -33,13 +35,12 @@ import {
   addUserToStore,
   invalidAnswerError,
   invalidUserError,
-  type PlanEditOptions,
   recordUserGrants,
   revokeAccessOfReusedNames,
 } from './add.js';
 import { loginFieldsFor } from './password-login.js';
 
-interface ApproveOptions extends PlanEditOptions {
+interface Approval {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
   readonly csr: CertificateRequest;
   readonly roles: readonly string[];
@@ -63,10 +64,11 @@ export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
  * @throws WizardError `plan-missing`, `plan-refused`, `answer-refused`, `busy` · PkiError `request-unreadable`,
  * `request-refused` with all reasons, `file-exists`, or a file system error
  */
-export async function approveCsr(options: ApproveOptions): Promise<Approved> {
-  const { dir, csr, now, roles, until } = options;
+export async function approveCsr(session: Session, { csr, roles, until }: Approval): Promise<Approved> {
+  const { dir, signal } = session;
+  const now = session.now();
   const before = await previewPlanEdit(dir, (text) => text);
-  const login = await loginFieldsFor(options.session, before, [nameOf(csr, before)]);
+  const login = await loginFieldsFor(openWorkspace(session, before), [nameOf(csr, before)]);
   const userOf = (plan: Plan): User => ({
     name: nameOf(csr, plan),
     roles,
@@ -76,16 +78,16 @@ export async function approveCsr(options: ApproveOptions): Promise<Approved> {
     ...login,
   });
   const edit: PlanEdit = (text, plan) => addUserToPlanText(text, plan, userOf(plan));
-  return withLock(dir, { signal: options.signal }, async () => {
+  return withLock(dir, { signal }, async () => {
     const next = await previewPlanEdit(dir, edit, invalidUserError);
     const user = userOf(next);
     await check(csr, next, user, dir, now);
-    await revokeAccessOfReusedNames(options, edit, [user], 'portal');
+    await revokeAccessOfReusedNames(session, edit, [user], 'portal', now);
     await placeRequest(dir, user.name, csr);
-    const plan = await editPlan(dir, edit, invalidUserError);
-    await applyPlanFiles(options.session, plan, { users: [user.name] });
-    const added = await addUserToStore(plan, user, options);
-    if (added.store.reached) await recordUserGrants(options, plan, [user]);
+    const workspace = openWorkspace(session, await editPlan(dir, edit, invalidUserError));
+    await applyPlanFiles(workspace, { users: [user.name] });
+    const added = await addUserToStore(workspace, user, now);
+    if (added.store.reached) await recordUserGrants(workspace, [user], now);
     return { ...added, ...fingerprintsOf(csr) };
   });
 }

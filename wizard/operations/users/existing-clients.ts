@@ -18,6 +18,7 @@ import { issuedFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { distinctClients, readClientCertificates } from '../adopt/clients.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { withProposedRole } from './own-role.js';
@@ -114,7 +115,7 @@ export async function planClientUsers(workspace: Workspace, users: readonly Clie
   await withLock(dir, { signal }, async () => {
     for (const user of users) {
       const plan = await editPlan(dir, (text, before) => withClientUser(text, before, user));
-      await applyPlanFiles(workspace, plan, { users: [user.name] });
+      await applyPlanFiles(openWorkspace(workspace, plan), { users: [user.name] });
     }
   });
 }

@@ -4,7 +4,7 @@ import { arePermissionsEqual, fromPlanPermission, toEffectivePermissions } from 
 import { withRole } from '../../plan/edit-text.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import type { Plan, Role } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
 import { observeStore } from '../credentials/observe.js';
 
 /**
@@ -12,12 +12,12 @@ import { observeStore } from '../credentials/observe.js';
  * so a repeated command finds the same role. Changes nothing.
  */
 export async function proposeRole(
-  session: Session,
-  plan: Plan,
+  workspace: Workspace,
   user: string,
   permissions: readonly PlanPermission[],
 ): Promise<Role> {
-  const observed = await observeStore(plan, session, { users: [] });
+  const { plan } = workspace;
+  const observed = await observeStore(workspace, { users: [] });
   const wanted = toEffectivePermissions(permissions.map(fromPlanPermission));
   const existing = [
     ...plan.access.roles.map((role) => [role.name, role.permissions.map(fromPlanPermission)] as const),

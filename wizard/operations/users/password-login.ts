@@ -2,8 +2,8 @@
 
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import type { Plan, User } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
+import type { User } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
 import { ignoresCertificateNames } from '../adopt/behaviour.js';
 import { observeStore } from '../credentials/observe.js';
 
@@ -13,9 +13,10 @@ const flagHint = 'restart the members with --client-cert-auth and --trusted-ca-f
  * What new users need in the plan, so that their kits sign in.
  * @throws WizardError `answer-refused` for an existing user, whose clients a generated password would lock out
  */
-export async function loginFieldsFor(session: Session, plan: Plan, names: readonly string[]): Promise<Partial<User>> {
-  if (!(await ignoresCertificateNames({ ...session, plan }))) return {};
-  const observed = await observeStore(plan, session, { users: names, roles: [] });
+export async function loginFieldsFor(workspace: Workspace, names: readonly string[]): Promise<Partial<User>> {
+  const { plan } = workspace;
+  if (!(await ignoresCertificateNames(workspace))) return {};
+  const observed = await observeStore(workspace, { users: names, roles: [] });
   const hasKitPassword = (name: string): boolean =>
     plan.access.users.some((user) => user.name === name && user.password);
   const taken = names.find((name) => 'store' in observed && observed.store.users.has(name) && !hasKitPassword(name));
@@ -25,8 +26,8 @@ export async function loginFieldsFor(session: Session, plan: Plan, names: readon
 }
 
 /** @throws WizardError `answer-refused` */
-export async function requireCertificateLogin(session: Session, plan: Plan): Promise<void> {
-  if (!(await ignoresCertificateNames({ ...session, plan }))) return;
+export async function requireCertificateLogin(workspace: Workspace): Promise<void> {
+  if (!(await ignoresCertificateNames(workspace))) return;
   throw new WizardError(
     'answer-refused',
     'this etcd ignores the names in certificates, so an invited user could not sign in',

@@ -20,13 +20,13 @@ import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
 import { didYouMean } from '../../util/nearest.js';
 import { removedAdoptedUsers } from '../../workspace/adoption.js';
-import type { PassphraseSource } from '../../workspace/authority.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { certificatesIssuedTo } from '../credentials/certificates.js';
 import { closeConnections } from '../credentials/connections.js';
 import { endCredentials } from '../credentials/end.js';
@@ -36,14 +36,8 @@ import type { StoreDeletion } from '../credentials/store-users.js';
 import { verifyEndedCredentials } from '../credentials/verify.js';
 import { deliverRevocations } from '../deliver-certificates.js';
 import { applyPlanFiles } from '../plan-files.js';
-import { isUnreachable, type PlanEditOptions } from './add.js';
+import { isUnreachable } from './add.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
-
-export interface RemoveUserOptions extends PlanEditOptions {
-  readonly name: string;
-  readonly passphrases: PassphraseSource;
-  readonly workspace: Workspace;
-}
 
 const timeoutMs = 10_000;
 
@@ -74,8 +68,11 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
  * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an interrupted one.
  * @throws WizardError `answer-refused` before anything is revoked, `no-such-user`, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
  */
-export const removeUser = (options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> =>
-  withLock(options.dir, { signal: options.signal }, () => remove(options, plan));
+export function removeUser(workspace: Workspace, name: string): Promise<UserRemoval> {
+  const { dir, signal } = workspace;
+  const now = workspace.now();
+  return withLock(dir, { signal }, () => remove(workspace, name, now));
+}
 
 /** @throws WizardError `usage` */
 export function requireRemovableName(name: string): void {
@@ -89,34 +86,33 @@ export function requireRemovableName(name: string): void {
   if (finding !== undefined) throw usageError(finding.what);
 }
 
-async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
-  const { dir, name, now, passphrases, session, workspace } = options;
+async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
+  const { plan, dir } = workspace;
   requireRemovableName(name);
   const edit: PlanEdit = (text) => withoutUser(text, name);
   await previewPlanEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
-  const job = { dir, passphrases, plan, now };
   const hasCa = !(await needsCaImport(plan, dir));
   const { users, removed } = await readRoster(plan, dir, now);
   const wasRequested = approvedUsers(await openHistoryFile(dir).read()).has(name);
   const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
-  const ended = await endCredentials(session, plan, { kind: 'users', names: [name], fromStore: true });
+  const ended = await endCredentials(workspace, { kind: 'users', names: [name], fromStore: true });
   const { result: revoked, later, listed, delivered, complete } = ended;
   const deletion = ended.store;
   assert(deletion);
   const store = storeOutcome(deletion);
   const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
-  const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(options, plan, roles);
-  if (store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
+  const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
+  if (store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(workspace, name, now);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
   // On servers, a restart needs a separate confirmation.
   const restarts = mayWatch && workspace.runtime.driver.control === 'processes';
   const watchesEnded = workspace.engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
-  const next = await editPlan(dir, edit);
+  const edited = openWorkspace(workspace, await editPlan(dir, edit));
   const kit = await moveToRetired(dir, kitFolder(name), now);
-  await applyPlanFiles(session, next, { users: [name] });
-  await syncPortalRecords(next, dir, now);
+  await applyPlanFiles(edited, { users: [name] });
+  await syncPortalRecords(edited.plan, dir, now);
   const wasIssued = async () =>
     hasCa && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0);
   if (store === 'not-there' && !isDeclared && !(await wasIssued())) {
@@ -125,9 +121,9 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
     throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
   }
-  const uploadFailure = await deliverRevocations(session, next);
-  const isGone = userRemovedProbe(name, await hasUnrevokedCertificates(options, hasCa));
-  const verifications = await verifyEndedCredentials(session, next, ended, [isGone]);
+  const uploadFailure = await deliverRevocations(edited);
+  const isGone = userRemovedProbe(name, !hasCa || (await hasUnfoundCertificates(dir, name, now)));
+  const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
   const left = ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each)));
   return {
     revoked,
@@ -144,13 +140,12 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     leasesUnseen: unseen,
     leasesError,
     kit,
-    plan: next,
+    plan: edited.plan,
   };
 }
 
-/** Certificates from before an adoption can only be revoked with the CA key, and if they were found. */
-async function hasUnrevokedCertificates({ dir, name, now }: RemoveUserOptions, hasCa: boolean): Promise<boolean> {
-  if (!hasCa) return true;
+/** Certificates from before an adoption can only be revoked if they were found. */
+async function hasUnfoundCertificates(dir: string, name: string, now: Date): Promise<boolean> {
   return (await removedAdoptedUsers(dir)).includes(name) && !(await hasKnownCertificate(dir, name, now));
 }
 
@@ -160,8 +155,8 @@ const noLeases: LeaseSearch = { leases: [], unseen: 0, leasesError: undefined };
 
 /** The user is removed even if the leases can't be listed. */
 async function searchLeases(
-  { dir, name, signal }: RemoveUserOptions,
-  plan: Plan,
+  { plan, dir, signal }: Workspace,
+  name: string,
   roles: readonly string[],
 ): Promise<LeaseSearch> {
   // A lease outlasts the role with which it was created.

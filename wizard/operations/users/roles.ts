@@ -27,9 +27,12 @@ import { type Access, type Plan, type Role, rootUserAndRole } from '../../plan/p
 import { pluralize, quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import type { Session } from '../../workspace/session.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { beginHistory } from '../credentials/grants.js';
 import { applyPlanFiles } from '../plan-files.js';
-import { invalidAnswerError, invalidUserError, isUnreachable, type PlanEditOptions } from './add.js';
+import { invalidAnswerError, invalidUserError, isUnreachable } from './add.js';
 
 const timeoutMs = 30_000;
 
@@ -47,8 +50,7 @@ export function requireRole({ access: { roles } }: Plan, name: string): Role {
 
 /** Applies to the store a change that DIR already has. @throws WizardError `not-running` */
 export const changeStoreAsRoot = <Result>(
-  plan: Plan,
-  dir: string,
+  { plan, dir }: Workspace,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> =>
   withRootClient(plan, dir, work).catch((cause: unknown) => {
@@ -62,17 +64,19 @@ export const changeStoreAsRoot = <Result>(
 
 /** Makes the same change in plan and store, so that other differences between them stay. @returns what the role allows in the store */
 async function changeRole(
-  options: PlanEditOptions,
+  session: Session,
   name: string,
   edit: PlanEdit,
   change: (held: readonly Permission[]) => readonly Permission[],
 ): Promise<EffectivePermissions> {
-  const { dir, now, signal, session } = options;
+  const { dir, signal } = session;
+  const now = session.now();
   const plan = await editPlan(dir, edit, invalidUserError);
-  await applyPlanFiles(session, plan, {
+  const workspace = openWorkspace(session, plan);
+  await applyPlanFiles(workspace, {
     users: plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name),
   });
-  return changeStoreAsRoot(plan, dir, (client) =>
+  return changeStoreAsRoot(workspace, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {
       const job = { plan, dir, now, signal: late };
       await beginHistory(client, job);
@@ -93,7 +97,7 @@ const describeHolders = (holders: readonly string[], role: string): string =>
   `${pluralize(holders.length, 'user has', 'users have')} the role ${quoteIfNeeded(role)}: ${holders.slice(0, maxHoldersShown).map(quoteIfNeeded).join(', ')}`;
 
 /** Adding a role that only the store has would change what its holders may do. @throws WizardError `answer-refused` */
-async function refuseRoleInUse({ dir, signal }: PlanEditOptions, { name, permissions }: Role): Promise<void> {
+async function refuseRoleInUse({ dir, signal }: Session, { name, permissions }: Role): Promise<void> {
   const plan = await previewPlanEdit(dir, (text) => text);
   if (name === rootUserAndRole || plan.access.roles.some((role) => role.name === name)) return;
   const findHolders = async (client: EtcdClient, late: AbortSignal): Promise<readonly string[]> => {
@@ -116,8 +120,8 @@ async function refuseRoleInUse({ dir, signal }: PlanEditOptions, { name, permiss
 }
 
 /** Gives the role exactly these permissions. @throws WizardError `answer-refused` if it exists with others, `not-running` */
-export async function addRole(options: PlanEditOptions, role: Role): Promise<EffectivePermissions> {
-  await refuseRoleInUse(options, role);
+export async function addRole(session: Session, role: Role): Promise<EffectivePermissions> {
+  await refuseRoleInUse(session, role);
   const edit: PlanEdit = (text, { access }) => {
     const known = access.roles.find(({ name }) => name === role.name);
     if (known === undefined) return withRole(text, role);
@@ -127,13 +131,13 @@ export async function addRole(options: PlanEditOptions, role: Role): Promise<Eff
       `${command('role grant')} and ${command('role revoke')} change them`,
     );
   };
-  return changeRole(options, role.name, edit, () => role.permissions.map(fromPlanPermission));
+  return changeRole(session, role.name, edit, () => role.permissions.map(fromPlanPermission));
 }
 
 const isSameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 
 /** @throws WizardError `answer-refused`, `not-running` */
-export function grantPermissions(options: PlanEditOptions, { name, permissions }: Role): Promise<EffectivePermissions> {
+export function grantPermissions(session: Session, { name, permissions }: Role): Promise<EffectivePermissions> {
   const grant = (held: readonly PlanPermission[], added: PlanPermission): readonly PlanPermission[] => {
     const same = held.find((each) => isSameRange(fromPlanPermission(each), fromPlanPermission(added)));
     // Recorded even if a wider permission covers it, because that one may be revoked next.
@@ -144,7 +148,7 @@ export function grantPermissions(options: PlanEditOptions, { name, permissions }
   };
   const edit: PlanEdit = (text, plan) =>
     withPermissions(text, { name, permissions: permissions.reduce(grant, requireRole(plan, name).permissions) });
-  return changeRole(options, name, edit, (held) => [...held, ...permissions.map(fromPlanPermission)]);
+  return changeRole(session, name, edit, (held) => [...held, ...permissions.map(fromPlanPermission)]);
 }
 
 /** What is left of permissions without those for exactly the ranges of `revoked`. */
@@ -171,7 +175,7 @@ const containsRange = (outer: PlanPermission, inner: PlanPermission): boolean =>
   coversPermissions(rightsIn([{ ...outer, access: 'readwrite' }]), rightsIn([inner]));
 
 /** The role's permissions in the store; none if it can't be reached. */
-const readStoredRole = ({ dir, signal }: PlanEditOptions, plan: Plan, name: string): Promise<readonly Permission[]> =>
+const readStoredRole = ({ plan, dir, signal }: Workspace, name: string): Promise<readonly Permission[]> =>
   withRootClient(plan, dir, (client) =>
     withTimeout(timeoutMs, signal, (late) => readAccess(client, late, { users: [], roles: [name] })),
   ).then(
@@ -186,16 +190,13 @@ const readStoredRole = ({ dir, signal }: PlanEditOptions, plan: Plan, name: stri
  * Narrower permissions within a revoked one stay in effect throughout.
  * @throws WizardError `answer-refused` if any other permission of the role still grants it, `not-running`
  */
-export async function revokePermissions(
-  options: PlanEditOptions,
-  { name, permissions }: Role,
-): Promise<EffectivePermissions> {
-  const plan = await previewPlanEdit(options.dir, (text) => text);
+export async function revokePermissions(session: Session, { name, permissions }: Role): Promise<EffectivePermissions> {
+  const plan = await previewPlanEdit(session.dir, (text) => text);
   const planned = requireRole(plan, name).permissions;
   const left = without(planned, permissions, fromPlanPermission);
   const overlapping = left.filter((each) => permissions.some((revoked) => overlaps(revoked, each)));
   // After an interrupted run, only the store has the revoked permission.
-  const stored = overlapping.length === 0 ? [] : await readStoredRole(options, plan, name);
+  const stored = overlapping.length === 0 ? [] : await readStoredRole(openWorkspace(session, plan), name);
   const isHeld = (revoked: PlanPermission): boolean =>
     [...planned.map(fromPlanPermission), ...stored].some((each) => isSameRange(each, fromPlanPermission(revoked)));
   const conflicting = overlapping.filter((each) =>
@@ -208,7 +209,7 @@ export async function revokePermissions(
     );
   const edit: PlanEdit = (text) => withPermissions(text, { name, permissions: left });
   // The store lacks permissions that a wider one has covered so far.
-  return changeRole(options, name, edit, (held) => [
+  return changeRole(session, name, edit, (held) => [
     ...without(held, permissions, (each) => each),
     ...overlapping
       .filter((each) => coversPermissions(toEffectivePermissions(held), rightsIn([each])))
@@ -233,11 +234,9 @@ function removalEvents({ log }: AccessFacts, role: string): readonly NewAccessEv
 }
 
 /** @throws WizardError `answer-refused` while users have the role, `not-running` */
-export async function removeRole(
-  { dir, signal, now, session }: PlanEditOptions,
-  before: Plan,
-  name: string,
-): Promise<void> {
+export async function removeRole(workspace: Workspace, name: string): Promise<void> {
+  const { plan: before, dir, signal } = workspace;
+  const now = workspace.now();
   const siteOf = (client: EtcdClient, late: AbortSignal) =>
     openDirSite(client, { plan: before, dir, now, signal: late, copies: 'all' });
   const facts = await withRootClient(before, dir, (client) =>
@@ -257,9 +256,9 @@ export async function removeRole(
     throw givenByPortal(name);
   if (holders.length > 0)
     throw invalidAnswerError(describeHolders(holders, name), `first, for each: ${command('user revoke NAME', name)}`);
-  const plan = await editPlan(dir, edit, () => givenByPortal(name));
-  await applyPlanFiles(session, plan, { users: [] });
-  await changeStoreAsRoot(plan, dir, async (client) => {
+  const edited = openWorkspace(workspace, await editPlan(dir, edit, () => givenByPortal(name)));
+  await applyPlanFiles(edited, { users: [] });
+  await changeStoreAsRoot(edited, async (client) => {
     const site = await siteOf(client, signal);
     const deletion = await planRoleChange(site, [name], () => undefined);
     await applyAccessChange(site, { ...deletion, decisions: removalEvents(facts, name) });

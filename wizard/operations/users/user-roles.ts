@@ -9,14 +9,16 @@ import { approvedUsers } from '../../access/history/log.js';
 import { synchronizeHistory } from '../../access/records/synchronize.js';
 import { command } from '../../errors/hints.js';
 import { withGrants } from '../../plan/edit-text.js';
-import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
+import { rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { parseExpiry } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { editPlan } from '../../workspace/plan-store.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { updateGrants } from '../credentials/grants.js';
 import { applyPlanFiles } from '../plan-files.js';
-import { invalidAnswerError, invalidUserError, type PlanEditOptions } from './add.js';
+import { invalidAnswerError, invalidUserError } from './add.js';
 import { changeStoreAsRoot, requireRole } from './roles.js';
 
 export interface RoleChange {
@@ -42,7 +44,7 @@ function changedUser(user: User, { role, kind, until }: RoleChange): User {
  * Logs a change of a role that the plan does not decide.
  * @throws WizardError `answer-refused` for an unknown user, and for a role that follows a group
  */
-async function recordRequested({ dir, now }: PlanEditOptions, plan: Plan, change: RoleChange): Promise<void> {
+async function recordRequested({ plan, dir }: Workspace, change: RoleChange, now: Date): Promise<void> {
   const { user, role, kind } = change;
   const { history } = await synchronizeHistory(plan, dir);
   const open = activeGrants(history).filter((grant) => grant.user === user);
@@ -72,12 +74,9 @@ async function recordRequested({ dir, now }: PlanEditOptions, plan: Plan, change
  * @returns the user's roles in the store afterwards
  * @throws WizardError `answer-refused`, `not-running` · ClusterError
  */
-export async function changeUserRole(
-  options: PlanEditOptions,
-  before: Plan,
-  change: RoleChange,
-): Promise<readonly string[]> {
-  const { dir, now, signal, session } = options;
+export async function changeUserRole(workspace: Workspace, change: RoleChange): Promise<readonly string[]> {
+  const { plan: before, dir, signal } = workspace;
+  const now = workspace.now();
   const { user: name, role, kind } = change;
   if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
   const isKnown = (await openHistoryFile(dir).read()).some((event) => event.user === name && event.role === role);
@@ -86,10 +85,11 @@ export async function changeUserRole(
   const planned = before.access.users.find((each) => each.name === name);
   const user = planned && changedUser(planned, change);
   const plan = user === undefined ? before : await editPlan(dir, (text) => withGrants(text, user), invalidUserError);
-  if (user === undefined || kind === 'revoked') await recordRequested(options, plan, change);
-  if (user !== undefined) await applyPlanFiles(session, plan, { users: [name] });
+  const edited = openWorkspace(workspace, plan);
+  if (user === undefined || kind === 'revoked') await recordRequested(edited, change, now);
+  if (user !== undefined) await applyPlanFiles(edited, { users: [name] });
   const filter = { level: kind === 'granted' ? 'add' : 'exact', users: [name], roles: [role] } as const;
-  return changeStoreAsRoot(plan, dir, (client) =>
+  return changeStoreAsRoot(edited, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {
       await updateGrants(client, { plan, dir, now, signal: late }, filter);
       return client.auth.userGet(name, { signal: late });

@@ -3,11 +3,12 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { readManagedCertificates } from '../../../../wizard/certificates/managed.js';
 import { updateCrl } from '../../../../wizard/certificates/revoking.js';
-import type { Context } from '../../../../wizard/cli/command.js';
 import { renewCertificates } from '../../../../wizard/operations/upkeep/certificates.js';
 import { renewCrl } from '../../../../wizard/operations/upkeep/revocations.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { noPassphrases, withDirLedger } from '../../../../wizard/workspace/authority.js';
+import { silentReporter } from '../../../../wizard/workspace/session.js';
+import { openWorkspace } from '../../../../wizard/workspace.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 
 const dayMs = 86_400_000;
@@ -25,11 +26,10 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
 
   const start = Date.now();
   let now = new Date(start);
-  const context = { dir, passphrases: noPassphrases, signal: new AbortController().signal, now: () => now };
+  const session = { dir, passphrases: noPassphrases, signal: new AbortController().signal, now: () => now };
   const failures: string[] = [];
   const job = {
-    context: context as unknown as Context,
-    plan,
+    workspace: openWorkspace({ ...session, report: silentReporter, confirm: async () => true }, plan),
     hasFailed: false,
     did: () => {},
     warn: () => {},

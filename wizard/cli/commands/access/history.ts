@@ -17,6 +17,7 @@ import type { Plan } from '../../../plan/plan.js';
 import { expiryRule, parseExpiry } from '../../../plan/until.js';
 import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import { didYouMean } from '../../../util/nearest.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
@@ -73,7 +74,7 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
 
 /** Changes that were made with etcdctl reach the history only with the next apply or upkeep. */
 async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: AccessHistory): Promise<void> {
-  const observed = await observeStore(plan, context, {});
+  const observed = await observeStore(openWorkspace(context, plan), {});
   if ('unknown' in observed) return;
   const [{ roles, users }, log] = [observed.store, accessLog(history)];
   const loggedRoles = (user: string): string[] => log.users.get(user)?.open.map(({ role }) => role) ?? [];

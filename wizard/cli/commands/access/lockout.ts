@@ -46,7 +46,7 @@ async function askForUser(
   const needsRoot = isApiServer(client, hasKubernetes);
   const chosen = await askForClientRole(plan, { ...client, isMember: client.state === 'member', needsRoot });
   if (chosen === undefined) return undefined;
-  const role = typeof chosen === 'string' ? chosen : await proposeRole(context, plan, name, [chosen]);
+  const role = typeof chosen === 'string' ? chosen : await proposeRole(openWorkspace(context, plan), name, [chosen]);
   const isPlanned = plan.access.users.some((user) => user.name === name);
   return { name, role, usesHttp: !needsRoot && !isPlanned && (await askWhetherHttp(name)) };
 }

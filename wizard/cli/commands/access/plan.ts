@@ -18,6 +18,7 @@ import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/
 import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
 import type { Plan } from '../../../plan/plan.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { openWorkspace } from '../../../workspace.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { printPlanFinding } from '../../report.js';
@@ -44,6 +45,7 @@ export async function accessPlanCommand(context: Context, given: Options<'access
 export async function accessApplyCommand(context: Context, given: Options<'access apply'>): Promise<ExitCode> {
   const { terminal, signal } = context;
   const { declared, own } = await readDeclaration(context, given);
+  const workspace = own && openWorkspace(context, own);
   return withStore(context, given, async (store) => {
     const { say, progress } = terminal;
     const options = {
@@ -59,16 +61,16 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     if (options.isOfDir) await recordDeclaredAccess(context.dir, declared);
     const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
     const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
-    if (own !== undefined) await revokePrunedUsers(context, own, pruned, ofFile);
+    if (workspace !== undefined) await revokePrunedUsers(workspace, pruned, ofFile);
     const steps = await applyDeclaredAccess(options, compared);
-    if (own !== undefined) await reconcileUsersAndReport(context, own);
+    if (workspace !== undefined) await reconcileUsersAndReport(workspace);
     const verifications =
-      own === undefined
+      workspace === undefined
         ? []
-        : await verifyEndedCredentials(context, own, { names: pruned, serials: [], passwords: [] });
+        : await verifyEndedCredentials(workspace, { names: pruned, serials: [], passwords: [] });
     if (given.json === true) terminal.json({ changes, steps, verifications: verificationsJson(verifications) });
     terminal.done(`${formatChangeCounts(changes, true)}; verified`);
-    if (own !== undefined) await warnOfOpenConnections(context, own);
+    if (workspace !== undefined) await warnOfOpenConnections(workspace);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
     return reportVerifications(terminal, verifications);
   });

@@ -23,6 +23,7 @@ import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
 import { isAdopted } from '../../../workspace/adoption.js';
 import { openDirAuthority, withDirLedger } from '../../../workspace/authority.js';
 import { pkiFolder, planFile } from '../../../workspace/layout.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
@@ -45,7 +46,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   const notes = await importCa(context, { certificates, key, passphrase }, checks);
   if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], { ca: pemOf(certificates) });
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
-  if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(context, plan);
+  if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(openWorkspace(context, plan));
   // A takeover imports the list that the members use.
   const keepsCrl =
     (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dir))) ||

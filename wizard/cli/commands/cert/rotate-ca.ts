@@ -48,13 +48,13 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
     throw usageError('--cancel takes no other actions', [{ command: ['cert', 'rotate-ca', '--cancel'] }]);
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
+  const workspace = openWorkspace(context, plan);
   // They would get no certificate from the new CA, and lose their access.
-  await requireNoMissingUsers(context, plan);
+  await requireNoMissingUsers(workspace);
   if (given.cancel === true) return cancel(context, given, plan);
   const hadNewKeys = await rotationReplacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
-  const over = await runCaRotation({
-    ...openWorkspace(context, plan),
+  const over = await runCaRotation(workspace, {
     finish: given.finish === true,
     newKeys: given.newKeys === true,
     supplied: given.cert === undefined ? undefined : await readSuppliedCa(context, given.cert, given),

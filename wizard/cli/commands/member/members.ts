@@ -22,7 +22,7 @@ import { confirmChange } from '../../prompts/ask.js';
 import { canDeployOverSsh } from '../../prompts/offers.js';
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
-import { readPlan } from '../plan-file.js';
+import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision } from '../recovery-review.js';
 import { withClient } from '../store-connection.js';
 import { readNewMember, readReplacement, refuseUsedAddress } from './address.js';
@@ -156,7 +156,7 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
     },
     onRestored: (result) => sayRevision(context.terminal, result),
   });
-  if (isRolledBack) await reconcileUsersAndReport(context, await readPlan(context));
+  if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
   if (given.address !== undefined) await printNewEndpoints(context, plan);
   return concludeAdding(context, given, name, added, true);
 }

@@ -18,6 +18,7 @@ import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
@@ -49,8 +50,7 @@ export async function listAccessRequests(context: Context, given: Options<'acces
   const plan = await readPlan(context);
   const waiting = (await readPending(context, plan)).pending.filter(({ state }) => state === 'waiting').toReversed();
   const access = await observeUserAccess(
-    context,
-    plan,
+    openWorkspace(context, plan),
     waiting.map(({ name }) => name),
   );
   const rows = waiting.map(({ name, request, key, deviceName, at }) => ({
@@ -94,7 +94,7 @@ async function reviewRequest(
   given: Options<'user approve'>,
 ): Promise<string | undefined> {
   const { terminal } = context;
-  const access = await observeUserAccess(context, plan, [name]);
+  const access = await observeUserAccess(openWorkspace(context, plan), [name]);
   const present = access?.of(name);
   terminal.say(`user:        ${name}${request?.proof === undefined ? '' : `, who ${describeProof(request.proof)}`}`);
   for (const held of present?.roles ?? []) terminal.say(`has:         ${describeRole(held)}`);
@@ -155,8 +155,8 @@ export async function approvePendingRequest(
   else if (request === undefined) terminal.done(`approved the key of ${name}, who now gets a certificate`);
   else {
     terminal.say(`approved: ${name} has ${granted}${key === undefined ? '' : ', and now gets a certificate'}`);
-    printAccess(context, (await observeUserAccess(context, plan, [name]))?.of(name));
-    if (until !== undefined) await explainGrantExpiry(context, plan);
+    printAccess(context, (await observeUserAccess(openWorkspace(context, plan), [name]))?.of(name));
+    if (until !== undefined) await explainGrantExpiry(openWorkspace(context, plan));
   }
   return reportVerifications(terminal, verifications);
 }

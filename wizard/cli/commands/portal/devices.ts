@@ -13,6 +13,7 @@ import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import { portalFolder } from '../../../workspace/layout.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
@@ -95,7 +96,7 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
     `Revoke the device ${title(device)}? This can't be undone.`,
     'nothing was revoked',
   );
-  const ended = await endCredentials(context, plan, { kind: 'device', device, reason: given.reason });
+  const ended = await endCredentials(openWorkspace(context, plan), { kind: 'device', device, reason: given.reason });
   if (!ended.complete) terminal.warn(portalUnreachableWarning());
   if (given.json !== true) {
     terminal.done(`revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`);

@@ -8,7 +8,7 @@ import { portalUnreachableWarning } from '../../../operations/credentials/reconc
 import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
-import { authDisabledWarning, createPlanEditOptions } from '../../../operations/users/add.js';
+import { authDisabledWarning } from '../../../operations/users/add.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import {
@@ -21,6 +21,7 @@ import {
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
+import { openWorkspace, reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { warnOfKeptRoles } from '../resulting-access.js';
@@ -64,17 +65,12 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   // A rejected invitation must not add or start a portal.
   if (before.portal === undefined || isGuided) await checkInvitees(dir, invitees, context.now());
   const starter = isGuided ? await import('./offer.js') : undefined;
-  const plan = await addPortal(
-    createPlanEditOptions(context),
-    before.portal === undefined ? await starter?.placeNewPortal(before) : {},
-  );
+  const plan = await addPortal(context, before.portal === undefined ? await starter?.placeNewPortal(before) : {});
   const { portal } = plan;
   if (portal === undefined) throw new Error('the plan has no portal');
   await starter?.offerToStartPortal(context, plan, portal);
-  const options = createPlanEditOptions(context);
   const approve = given.approve === true;
-  const { invited, ends, authIsOn, complete, hasPortalAnswered } = await inviteUsers({
-    ...options,
+  const { invited, ends, authIsOn, complete, hasPortalAnswered } = await inviteUsers(context, {
     invitees,
     lifeMs,
     approve,
@@ -87,8 +83,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
   if (!complete) terminal.warn(portalUnreachableWarning());
   const observed = await observeUserAccess(
-    context,
-    await previewPlanEdit(dir, (text) => text),
+    await reopenWorkspace(context),
     invited.map(({ name }) => name),
   );
   const access = invited.flatMap(({ name }) => observed?.of(name) ?? []);
@@ -130,7 +125,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   }
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);
   if (replaced.length > 0) terminal.say(`the earlier link no longer works for: ${replaced.join(', ')}`);
-  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(context, plan);
+  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(openWorkspace(context, plan));
   if (contact.pin !== undefined && (given.from !== undefined || !terminal.isBrief))
     terminal.say(
       `browsers warn of the portal's certificate, unless they know the CA; its SHA-256 fingerprint must be\n${contact.fingerprint}`,

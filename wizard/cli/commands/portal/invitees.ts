@@ -11,6 +11,7 @@ import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import type { Invitee } from '../../../portal/invite.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { requirePlanFile } from '../plan-file.js';
@@ -23,7 +24,7 @@ async function withNewRole(
   invitee: Invitee,
   permissions: readonly PlanPermission[],
 ): Promise<Invitee> {
-  const newRole = await proposeRole(context, plan, invitee.name, permissions);
+  const newRole = await proposeRole(openWorkspace(context, plan), invitee.name, permissions);
   return { ...invitee, roles: [...new Set([...invitee.roles, newRole.name])], newRole };
 }
 

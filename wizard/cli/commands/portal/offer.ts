@@ -11,6 +11,7 @@ import { probePort } from '../../../runtime/ports.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { resolveHost } from '../../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../../runtime/ssh/this-machine.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Context } from '../../command.js';
 import { detectHostAddress } from '../../prompts/machine-facts.js';
 
@@ -37,5 +38,5 @@ export async function offerToStartPortal(context: Context, plan: Plan, portal: P
     return;
   const action = member === undefined ? 'Start it on this machine' : `Install it on ${member}`;
   if (await context.confirm(`Invitations need the portal, a web page at ${portalUrl(portal)}. ${action}?`))
-    await startPortal(context, plan, portal);
+    await startPortal(openWorkspace(context, plan), portal);
 }

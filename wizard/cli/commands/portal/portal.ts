@@ -43,8 +43,7 @@ async function prepare(context: Context, given: Options<'portal'>): Promise<{ pl
   const { requirePlanFile } = await import('../plan-file.js');
   await requirePlanFile(context);
   const { addPortal } = await import('../../../portal/invite.js');
-  const { createPlanEditOptions } = await import('../../../operations/users/add.js');
-  const plan = await addPortal(createPlanEditOptions(context), { host: given.host });
+  const plan = await addPortal(context, { host: given.host });
   const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan);
   if (advice !== undefined) context.terminal.warn(advice);
   return { plan, isMisplaced: advice !== undefined };
@@ -56,6 +55,8 @@ async function detach(context: Context, given: Options<'portal'>): Promise<void>
   const { plan } = await prepare(context, given);
   if (plan.portal === undefined || plan.portal.member !== undefined)
     throw usageError(`the portal runs on the host of ${plan.portal?.member}`, `${command('deploy')} starts it`);
-  await (await import('../../../operations/portal/start.js')).startPortal(context, plan, plan.portal);
+  const { openWorkspace } = await import('../../../workspace.js');
+  const { startPortal } = await import('../../../operations/portal/start.js');
+  await startPortal(openWorkspace(context, plan), plan.portal);
   context.terminal.next('to stop it, and any members on this machine', command('down'));
 }

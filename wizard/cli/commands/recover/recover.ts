@@ -22,7 +22,7 @@ import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
-import { readPlan } from '../plan-file.js';
+import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision } from '../recovery-review.js';
 import { readReplacements } from './replacements.js';
 
@@ -73,7 +73,8 @@ export async function recoverWithReview(
     });
   const repairs = [...(await repair(before, request))];
   if (dryRun && repairs.length > 0) return repairs;
-  const plan = await readPlan(context);
+  const workspace = await readWorkspace(context);
+  const { plan } = workspace;
   const verify = (): Promise<void> => verifyWrites(plan, { dir, ...waitOptions(context) });
   if (!dryRun)
     await verify().catch(async (error: unknown) => {
@@ -84,12 +85,12 @@ export async function recoverWithReview(
     });
   if (!dryRun && (await runtimeFor(plan).driver.isManaged(dir))) {
     // A repair is confirmed as a whole.
-    const agreed = repairs.length === 0 ? context : { ...context, confirm: async () => true };
-    if (repairs.length > 0) await resumePortal(plan, context);
-    await reconcileUsersAndReport(agreed, plan);
-    await (repairs.length > 0 ? uploadCertificates(agreed, plan) : printPendingHostChanges(context, plan));
+    const agreed = repairs.length === 0 ? workspace : { ...workspace, confirm: async () => true };
+    if (repairs.length > 0) await resumePortal(workspace);
+    await reconcileUsersAndReport(agreed);
+    await (repairs.length > 0 ? uploadCertificates(agreed) : printPendingHostChanges(workspace));
   }
-  await warnOfLowDisks(openWorkspace(context, plan));
+  await warnOfLowDisks(workspace);
   terminal.say(`${plan.cluster.name} ${repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`);
   await printAddressChanges(context, before, plan);
   return repairs;

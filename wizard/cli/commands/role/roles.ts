@@ -11,7 +11,6 @@ import {
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
-import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/users/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
@@ -23,7 +22,7 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import { readPlan, requirePlanFile } from '../plan-file.js';
+import { readPlan, readWorkspace, requirePlanFile } from '../plan-file.js';
 import { parsePrefixOptions } from './permissions.js';
 
 /** @throws WizardError `usage` */
@@ -47,7 +46,7 @@ async function change(
 ): Promise<{ readonly allowed: EffectivePermissions; readonly verifications: readonly Verification[] }> {
   const role = roleFrom(given);
   await requirePlanFile(context);
-  const allowed = await operation(createPlanEditOptions(context), role);
+  const allowed = await operation(context, role);
   const permissions = formatPermissions(allowed);
   const kind = operation === revokePermissions ? 'revoked' : 'granted';
   // A new role has no user yet.
@@ -86,7 +85,7 @@ export async function roleRevokeCommand(context: Context, given: Options<'role r
 }
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {
-  await removeRole(createPlanEditOptions(context), await readPlan(context), name);
+  await removeRole(await readWorkspace(context), name);
   context.terminal.done(`removed the role ${quoteIfNeeded(name)}`);
 }
 

@@ -1,36 +1,29 @@
 import { existsSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { requireAllMembersPlanned } from '../../../operations/member-state/unplanned.js';
-import { applyPlanFiles } from '../../../operations/plan-files.js';
 import {
-  describeForeignBackup,
-  isForeignStamp,
-  readSnapshotStamp,
-} from '../../../operations/recovery/backup-contents.js';
-import { fetchBackup, locateBackup, removeFetchedBackups } from '../../../operations/recovery/backup-locations.js';
+  replacementTargets,
+  restoreCluster,
+  withFetchedBackup,
+} from '../../../operations/recovery/restore-snapshot.js';
 import {
   type RestoreLayout,
   type RestoreOptions,
   type RestoreResult,
-  restoreAllMembers,
   restoreMember,
 } from '../../../operations/restore.js';
-import type { EngineName, Plan } from '../../../plan/plan.js';
+import type { EngineName } from '../../../plan/plan.js';
 import { engineNames } from '../../../plan/values.js';
-import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
-import { recordClusterAuthorities } from '../../../workspace/cluster-authorities.js';
-import { restoredFolder } from '../../../workspace/layout.js';
-import { openWorkspace, type Workspace } from '../../../workspace.js';
+import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Terminal } from '../../terminal.js';
-import { findPlan, readPlan } from '../plan-file.js';
+import { findPlan, readWorkspace } from '../plan-file.js';
 import { sayRevision } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
@@ -40,16 +33,11 @@ export async function snapshotRestoreCommand(context: Context, given: Options<'s
       ? restoreWholeStore(context, { ...given, file })
       : restorePrefix(context, { ...given, file }, given.prefix);
   if (given.dataDir !== undefined || existsSync(given.file)) return restore(given.file);
-  const workspace = openWorkspace(context, await readPlan(context));
-  try {
-    return await restore(await fetchBackup(workspace, await locateBackup(workspace, given.file)));
-  } finally {
-    await removeFetchedBackups(context.dir);
-  }
+  return withFetchedBackup(await readWorkspace(context), given.file, restore);
 }
 
 async function restoreWholeStore(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
-  const { terminal, dir, signal } = context;
+  const { terminal, signal } = context;
   const options = {
     file: resolve(given.file),
     skipHashCheck: given.skipHashCheck === true,
@@ -58,69 +46,56 @@ async function restoreWholeStore(context: Context, given: Options<'snapshot rest
     progress: (done: number, whole: number): void =>
       terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`),
   };
-  if (typeof given.dataDir === 'string') {
-    const layout = memberLayout(given);
-    const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
-    sayRestored(terminal, given, await restoreMember(engine, layout, options));
-    terminal.say(formatNotes[engine]);
-    terminal.say(
-      `users and roles are those of the snapshot; once the cluster runs, ${command('bootstrap')} applies the plan`,
-    );
-    return exitCodes.done;
-  }
-  const plan = await readPlan(context);
-  if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
-    throw usageError(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
-  const wasCompared = await requireAllMembersPlanned(plan, context);
-  if (!wasCompared && !runtimeFor(plan).layout.hasMemberFiles)
-    terminal.warn(
-      `no member responds, so the member list was not checked. Only ${plan.members.map(({ name }) => name).join(', ')} will be restored: add any other member to the plan first, or stop it`,
-    );
-  const mayReplace = given.yes === true || terminal.interactive;
-  const { driver, layout } = runtimeFor(plan);
-  const isDeployed = await driver.isDeployed(dir);
-  if (mayReplace && isDeployed) await applyPlanFiles(context, plan);
-  const inherited = await findInheritedAuthorities(openWorkspace(context, plan), options.file);
-  // The next backups have the snapshot's stamp, until a host writes its own.
-  const inherit = async (): Promise<void> => {
-    if (inherited.length > 0) await recordClusterAuthorities(dir, inherited);
-  };
-  if (mayReplace && (isDeployed || (await driver.inPlace?.hasData(dir)))) {
-    await replaceData(context, given, plan, options);
-    await inherit();
-    return exitCodes.done;
-  }
-  sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, now: context.now }));
-  await inherit();
-  if (mayReplace && layout.kubeadmPki !== undefined)
-    await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
-  else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}`);
+  if (typeof given.dataDir === 'string') await restoreOneMember(context, given, options);
+  else await restorePlannedMembers(context, given, options);
   return exitCodes.done;
 }
 
-/** The CA of a snapshot from another cluster with the same name, which it warns of. */
-async function findInheritedAuthorities(workspace: Workspace, file: string): Promise<readonly string[]> {
-  const { plan, dir, report } = workspace;
-  const stamp = await readSnapshotStamp(workspace, file);
-  if (stamp?.authority === undefined || !(await isForeignStamp(dir, stamp))) return [];
-  report.warn(describeForeignBackup(plan.cluster.name, basename(file)));
-  return [stamp.authority];
+async function restoreOneMember(
+  context: Context,
+  given: Options<'snapshot restore'>,
+  options: RestoreOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const layout = memberLayout(given);
+  const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
+  sayRestored(terminal, given, await restoreMember(engine, layout, options));
+  terminal.say(formatNotes[engine]);
+  terminal.say(
+    `users and roles are those of the snapshot; once the cluster runs, ${command('bootstrap')} applies the plan`,
+  );
 }
 
-/** Stops the members, moves their data aside, and starts them on the snapshot. */
+async function restorePlannedMembers(
+  context: Context,
+  given: Options<'snapshot restore'>,
+  options: RestoreOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const workspace = await readWorkspace(context);
+  const { engine } = workspace.plan.cluster;
+  if ((engineOf(given) ?? engine) !== engine)
+    throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
+  const next = await restoreCluster(workspace, options, {
+    mayReplace: given.yes === true || terminal.interactive,
+    replaceData: () => replaceData(context, given, workspace, options),
+    onRestored: (result) => sayRestored(terminal, given, result),
+  });
+  if (next === 'deploy') await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
+  if (next === 'start') terminal.say(`next: ${workspace.runtime.texts.startRestored}`);
+}
+
+/** Shows the steps of the recovery that replaces the data, and asks for confirmation. */
 async function replaceData(
   context: Context,
   given: Options<'snapshot restore'>,
-  plan: Plan,
+  workspace: Workspace,
   options: RestoreOptions,
 ): Promise<void> {
-  const { terminal, dir, signal } = context;
+  const { terminal, signal } = context;
   const { recoverWithReview } = await import('../recover/recover.js');
-  const targets = plan.members.map((member) => ({
-    name: member.name,
-    dataDir: runtimeFor(plan).driver.inPlace?.folder(member, dir) ?? join(dir, restoredFolder, member.name),
-  }));
-  await recoverWithReview(context, given, plan, {
+  const targets = replacementTargets(workspace);
+  await recoverWithReview(context, given, workspace.plan, {
     replacements: new Map(),
     restores: true,
     findBackup: async () => ({ ...(await snapshotStatus(options.file, { signal })), ...options, path: options.file }),

@@ -11,7 +11,6 @@ import {
   type AddedUser,
   addUsers,
   authDisabledWarning,
-  createPlanEditOptions,
   notInStoreHint,
   verifyAddedUsers,
 } from '../../../operations/users/add.js';
@@ -21,10 +20,11 @@ import { type Role, rootUserAndRole, type User } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { kitFiles, kitFolder } from '../../../workspace/layout.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmKeyFingerprint } from '../confirm-request.js';
-import { findPlan, readPlan, requirePlanFile } from '../plan-file.js';
+import { findPlan, readPlan, readWorkspace, requirePlanFile } from '../plan-file.js';
 import { approvePendingRequest } from '../portal/decisions.js';
 import { printAccess, warnOfKeptRoles } from '../resulting-access.js';
 import { parsePrefixOptions } from '../role/permissions.js';
@@ -52,13 +52,13 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   const packs = packsOf(names, given);
   // Checked before anything is changed.
   for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
-  const added = await addUsers(createPlanEditOptions(context), [first, ...more], newRole);
+  const added = await addUsers(context, [first, ...more], newRole);
   const [access, verifications] = await Promise.all([
-    added[0].store.reached ? observeUserAccess(context, added[0].plan, names) : undefined,
+    added[0].store.reached ? observeUserAccess(openWorkspace(context, added[0].plan), names) : undefined,
     verifyAddedUsers(context, added),
   ]);
   for (const each of added) warnOfExtraAccess(context, each, access);
-  if (until !== undefined) await explainGrantExpiry(context, added[0].plan);
+  if (until !== undefined) await explainGrantExpiry(openWorkspace(context, added[0].plan));
   const passphrases =
     packs.size === 0
       ? []
@@ -97,7 +97,7 @@ async function newRoleOf(context: Context, given: Options<'user add'>): Promise<
   const permissions = parsePrefixOptions(given);
   const [name] = given.names;
   if (name === undefined || permissions.length === 0) return undefined;
-  return proposeRole(context, await readPlan(context), name, permissions);
+  return proposeRole(await readWorkspace(context), name, permissions);
 }
 
 /** The roles of a new user. @throws WizardError `usage` without any */
@@ -173,13 +173,15 @@ export async function userApproveCommand(context: Context, given: Options<'user 
   const csr = await readCsrFile(file);
   for (const line of describeCsr(csr)) terminal.say(line);
   const names = subjectValues(csr, 'CN').filter((name) => userNameRule(name) === undefined);
-  const present = await observeUserAccess(context, plan, names);
+  const present = await observeUserAccess(openWorkspace(context, plan), names);
   if (present !== undefined) printBeforeApproval(context, present, names, roles, until);
   await confirmKeyFingerprint(context, given, csr, roles);
-  const approved = await approveRequest({ ...createPlanEditOptions(context), csr, roles, until });
-  const access = approved.store.reached ? await observeUserAccess(context, approved.plan, names) : undefined;
+  const approved = await approveRequest(context, { csr, roles, until });
+  const access = approved.store.reached
+    ? await observeUserAccess(openWorkspace(context, approved.plan), names)
+    : undefined;
   warnOfExtraAccess(context, approved, access);
-  if (until !== undefined) await explainGrantExpiry(context, approved.plan);
+  if (until !== undefined) await explainGrantExpiry(openWorkspace(context, approved.plan));
   const { user, fingerprint, spoken } = approved;
   const verifications = await verifyAddedUsers(context, [approved]);
   if (given.json === true) {

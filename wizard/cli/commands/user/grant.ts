@@ -1,6 +1,5 @@
 import type { ExitCode } from '../../../errors/errors.js';
 import { observeUserAccess } from '../../../operations/credentials/observe.js';
-import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { requireRole } from '../../../operations/users/roles.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -9,10 +8,11 @@ import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import { readPlan } from '../plan-file.js';
+import { readPlan, readWorkspace } from '../plan-file.js';
 import { chooseEndDate, printAccess } from '../resulting-access.js';
 import { explainGrantExpiry, formatGrantExpiry } from '../until.js';
 
@@ -26,7 +26,7 @@ async function change(
   const { name: user, roles } = given;
   let held: readonly string[] = [];
   for (const role of roles) {
-    held = await changeUserRole(createPlanEditOptions(context), await readPlan(context), { user, role, kind, until });
+    held = await changeUserRole(await readWorkspace(context), { user, role, kind, until });
     const what =
       kind === 'granted'
         ? `granted user ${user} role ${quoteIfNeeded(role)}`
@@ -34,7 +34,7 @@ async function change(
     terminal.done(until === undefined ? what : `${what} ${formatGrantExpiry(until)}`);
   }
   const plan = await readPlan(context, { allWarnings: held.length === 0 });
-  const access = (await observeUserAccess(context, plan, [user]))?.of(user);
+  const access = (await observeUserAccess(openWorkspace(context, plan), [user]))?.of(user);
   const verifications = await probeMembers({ ...context, plan }, [userRolesProbe(user, kind, roles)]);
   const json = { name: user, roles: held, until, access: access?.roles };
   if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
@@ -45,10 +45,11 @@ async function change(
 export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<ExitCode> {
   const before = await readPlan(context);
   for (const role of given.roles) if (role !== rootUserAndRole) requireRole(before, role);
-  const present = given.until === undefined ? await observeUserAccess(context, before, [given.name]) : undefined;
+  const present =
+    given.until === undefined ? await observeUserAccess(openWorkspace(context, before), [given.name]) : undefined;
   const until = await chooseEndDate(context, given, present?.of(given.name));
   const { plan, verifications } = await change(context, given, 'granted', until);
-  if (until !== undefined) await explainGrantExpiry(context, plan);
+  if (until !== undefined) await explainGrantExpiry(openWorkspace(context, plan));
   return reportVerifications(context.report, verifications);
 }
 

@@ -13,7 +13,7 @@ import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { readPlan } from '../plan-file.js';
+import { readWorkspace } from '../plan-file.js';
 
 const expiringDays = 30;
 const daysMax = 36_500;
@@ -21,12 +21,13 @@ const daysMax = 36_500;
 export async function userListCommand(context: Context, given: Options<'user list'>): Promise<void> {
   const { terminal } = context;
   const now = context.now();
-  const plan = await readPlan(context);
+  const workspace = await readWorkspace(context);
+  const { plan } = workspace;
   const [view, observed] = await Promise.all([
     readPortalUsers(plan, context.dir),
-    observeStore(plan, context, { roles: [] }),
+    observeStore(workspace, { roles: [] }),
   ]);
-  const report = await reportUsers(plan, context, view.history, observed);
+  const report = await reportUsers(workspace, view.history, observed);
   if (report.unknown !== undefined)
     terminal.say(
       'the cluster does not answer: these are the intended roles, and recent changes made through the portal are not shown',

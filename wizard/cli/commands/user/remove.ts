@@ -9,7 +9,6 @@ import { validUserCertificates } from '../../../operations/credentials/certifica
 import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
-import { createPlanEditOptions } from '../../../operations/users/add.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
@@ -44,10 +43,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   if (!engineFor(plan).closesRevokedConnections && runtimeFor(plan).driver.control === 'processes')
     terminal.say(`to close the open watches of ${name}, this restarts the members one at a time`);
   await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
-  const removal = await removeUser(
-    { ...createPlanEditOptions(context), name, workspace: openWorkspace(context, plan) },
-    plan,
-  );
+  const removal = await removeUser(openWorkspace(context, plan), name);
   const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
   const { complete, stillWorks, verifications, uploadFailure } = removal;

@@ -20,16 +20,17 @@ import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { readPlan } from '../plan-file.js';
+import { readWorkspace } from '../plan-file.js';
 import { type ListedUser, listedUsers, rolesText } from './list.js';
 
 export async function userShowCommand(context: Context, given: Options<'user show'>): Promise<void> {
   const { terminal, dir } = context;
   const now = context.now();
-  const plan = await readPlan(context);
+  const workspace = await readWorkspace(context);
+  const { plan } = workspace;
   const view = await synchronizePortal(plan, dir, now);
   const users = [given.name];
-  const report = await reportUsers(plan, context, view.history, await observeStore(plan, context, { users }), users);
+  const report = await reportUsers(workspace, view.history, await observeStore(workspace, { users }), users);
   const user =
     listedUsers(plan, report.users, await namesWithPassword(plan, dir, now))[0] ??
     refuseUnknown(plan, view, given.name);
@@ -47,8 +48,8 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   );
   const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
   const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
-  const revocations = (await probeRevocations({ ...context, plan }, isOwn)).filter(isOwn);
-  const credentials = [...(await listCredentials(context, plan, users, view)), ...acceptedCertificates(revocations)];
+  const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
+  const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
   if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
   terminal.result(
     `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,

@@ -87,7 +87,7 @@ export function bootstrapAuth(before: Workspace, options: AuthOptions): Promise<
 
     const done = await bootstrapUsersAndRoles(client, plan, dir, signal, { announce: report.say });
     if (await isAdopted(dir)) await sayHowToUndo(workspace, mayLockOut);
-    await reconcileUsersAndReport(workspace, plan);
+    await reconcileUsersAndReport(workspace);
     const verified = await verifyAccess(client, plan, dir, signal);
     report.done('users, roles and auth are up to date');
     for (const line of verified) report.detail(line);

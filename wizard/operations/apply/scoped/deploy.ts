@@ -6,10 +6,9 @@ import { withRootClient } from '../../../client/client.js';
 import { verifyWrites } from '../../../client/verify-writes.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import type { Member, Plan } from '../../../plan/plan.js';
+import type { Member } from '../../../plan/plan.js';
 import { requireNoRefutation } from '../../../probes/verification.js';
 import { adoptedMembers } from '../../../workspace/adoption.js';
-import type { Session } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import { warnOfOpenConnections } from '../../credentials/connections.js';
@@ -42,7 +41,7 @@ export interface DeployPlanOptions extends DeployOptions, WholePlanOptions {
 /** Makes DIR ready to be deployed. @returns the workspace afterwards @throws WizardError `plan-differs` in a dry run */
 export async function writeFilesToDeploy(workspace: Workspace, options: DeployFileOptions): Promise<Workspace> {
   if (options.onlyCertificates !== true) await writeFiles(workspace, options);
-  await warnOfMissingUsers(workspace, workspace.plan);
+  await warnOfMissingUsers(workspace);
   return reopenWorkspace(workspace);
 }
 
@@ -53,7 +52,7 @@ async function writeFiles(
   const { plan, dir, now } = workspace;
   if (dryRun !== true)
     await (restore === true
-      ? applyPlanFiles(workspace, plan)
+      ? applyPlanFiles(workspace)
       : applyWholePlan(workspace, { reviewRevocations, deletesUsers }));
   else if ((await computePendingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
@@ -70,14 +69,13 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
     !onlyCertificates && runtime.layout.hasMemberFiles && (await runtime.driver.foreignMembers(dir)).length > 0;
   const deployment = await (takesOver ? deployWithTakeover : deploy)(written, options);
   const workspace = takesOver ? await reopenWorkspace(written) : written;
-  const { plan } = workspace;
   options.onDeployed(deployment);
   const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
-  if (dryRun && !onlyCertificates && (await runtime.driver.isManaged(dir))) await printPendingAccess(workspace, plan);
+  if (dryRun && !onlyCertificates && (await runtime.driver.isManaged(dir))) await printPendingAccess(workspace);
   // Without the missing hosts there may be no quorum; their error is the one to report.
   if (!dryRun && !onlyCertificates)
     await conclude(workspace, options, changed).catch((error: unknown) => Promise.reject(deployment.error ?? error));
-  if (!dryRun) await printPendingHostChanges(workspace, plan);
+  if (!dryRun) await printPendingHostChanges(workspace);
   if (deployment.error !== undefined) throw deployment.error;
 }
 
@@ -86,16 +84,15 @@ async function conclude(workspace: Workspace, options: DeployPlanOptions, member
   const { plan, report, dir, signal } = workspace;
   const names = members.map(({ name }) => name);
   report.done(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
-  if (await staysWithoutAuth(workspace, plan)) {
-    await reconcileUsersAndReport(workspace, plan);
+  if (await staysWithoutAuth(workspace)) {
+    await reconcileUsersAndReport(workspace);
     report.say(authStaysOff());
-  } else if (options.keepAccess) await printPendingAccess(workspace, plan);
+  } else if (options.keepAccess) await printPendingAccess(workspace);
   else requireNoRefutation(report, (await bootstrapAuth(workspace, options.auth)).verifications);
-  await warnOfOpenConnections(workspace, plan);
+  await warnOfOpenConnections(workspace);
   await verifyWrites(plan, { dir, signal, progress: report.progress });
   report.done('verified: a key was written, read and deleted');
-  if (names.includes(plan.portal?.member ?? ''))
-    await startPortalOnHost(workspace, plan).catch(warnOfPortalError(workspace));
+  if (names.includes(plan.portal?.member ?? '')) await startPortalOnHost(workspace).catch(warnOfPortalError(workspace));
   const advice = await portalPlacementAdvice(plan);
   if (advice !== undefined && !(await isPortalRunning(plan, workspace))) report.warn(advice);
   if (options.replaceCa === true)
@@ -106,7 +103,8 @@ const authStaysOff = (): string =>
   `auth is off, as it was: ${command('bootstrap')} enables it; from then on, only clients whose certificates name a user have access`;
 
 /** Clients of an adopted cluster may have no etcd user, so enabling auth could lock them out. */
-async function staysWithoutAuth({ dir, signal }: Session, plan: Plan): Promise<boolean> {
+async function staysWithoutAuth(workspace: Workspace): Promise<boolean> {
+  const { plan, dir, signal } = workspace;
   if ((await adoptedMembers(dir)) === undefined) return false;
   return !(await withRootClient(plan, dir, (client) => client.auth.status({ signal }))).enabled;
 }

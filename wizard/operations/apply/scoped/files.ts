@@ -44,7 +44,7 @@ export async function applyWholePlan(
     await refuseOldPlan(workspace);
     await reviewRevocations(revoke);
   }
-  return applyPlanFiles(workspace, plan, { deletesUsers: true, ...options, revoke });
+  return applyPlanFiles(workspace, { deletesUsers: true, ...options, revoke });
 }
 
 /** A plan that lacks both users and members of the running cluster is an old revision, and a revocation is permanent. */
@@ -68,7 +68,7 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
   const install = runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
     report.sayOnce(`to install the changed files: ${install}`);
-  const users = await reconcileUsersAndReport(workspace, plan, { updatesPortal: true });
+  const users = await reconcileUsersAndReport(workspace, { updatesPortal: true });
   if (users.unknownBlocked.length > 0)
     report.warn(
       `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,

@@ -6,7 +6,7 @@ import { stopAllMembers } from '../../../runtime/local/member-process.js';
 import type { MemberFault } from '../../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
 import type { Session } from '../../../workspace/session.js';
-import { openWorkspace } from '../../../workspace.js';
+import type { Workspace } from '../../../workspace.js';
 import { warnOfMissingUsers } from '../../credentials/missing-users.js';
 import { printPendingAccess } from '../../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
@@ -21,13 +21,9 @@ import { startCluster } from '../../start/local.js';
  * Starts the members on this machine, which keep running, and reports broken ones.
  * @returns those that it started, once a majority is healthy
  */
-export async function startLocalCluster(
-  plan: Plan,
-  session: Session,
-  newCluster = false,
-): Promise<readonly StartedMember[]> {
-  const { report, dir, signal } = session;
-  throwRefusals(await findRefusedEdits(openWorkspace(session, plan)));
+export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<readonly StartedMember[]> {
+  const { plan, report, dir, signal } = workspace;
+  throwRefusals(await findRefusedEdits(workspace));
   const {
     started,
     faults,
@@ -35,15 +31,14 @@ export async function startLocalCluster(
     pending,
     alarms = [],
   } = await startCluster({
-    ...session,
-    plan,
+    ...workspace,
     newCluster,
     appliesAccess: true,
   });
   const outcome = summary(plan, started, faults, alarms);
   if (faults.length === 0 && alarms.length === 0) report.done(outcome);
   else report.say(outcome);
-  warnOfAlarms(session, alarms);
+  warnOfAlarms(workspace, alarms);
   const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
   if (exposure !== undefined) report.say(exposure);
   if (restarted.length > 0) report.say(`restarted with their present settings: ${restarted.join(', ')}`);
@@ -53,11 +48,11 @@ export async function startLocalCluster(
     report.hint(next);
   }
   try {
-    await resumePortal(plan, session);
-    await reconcileUsersAndReport(session, plan);
-    await printPendingAccess(session, plan);
-    await warnOfUnfinishedRecovery(session, plan);
-    await warnOfMissingUsers(session, plan);
+    await resumePortal(workspace);
+    await reconcileUsersAndReport(workspace);
+    await printPendingAccess(workspace);
+    await warnOfUnfinishedRecovery(workspace);
+    await warnOfMissingUsers(workspace);
   } catch (error) {
     // After Ctrl-C the caller still needs the members, to stop them.
     if (!signal.aborted) throw error;

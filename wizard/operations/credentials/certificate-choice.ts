@@ -1,0 +1,128 @@
+// Decides which certificates `quorate cert revoke` revokes, and what their holders have to do afterwards.
+
+import { join } from 'node:path';
+import { type Ledger, type LedgerEntry, type RevocationReason, readCertificates, stateOf } from '#pki';
+import { certificateDeviceId } from '../../access/records/devices.js';
+import type { IssuedCertificate } from '../../access/records/invitations.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
+import { requireCa } from '../../artifacts/missing-ca.js';
+import { resolveCertificateFiles } from '../../certificates/ca-history.js';
+import { findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.js';
+import { command } from '../../errors/hints.js';
+import { usersOf } from '../../plan/plan.js';
+import { withDirLedgers } from '../../workspace/authority.js';
+import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import type { CertificateSelection } from './end.js';
+import { findLeakedPasswords } from './end.js';
+
+export interface PlannedRevocation {
+  readonly selection: CertificateSelection;
+  /** The selected certificates that are not revoked yet. */
+  readonly valid: readonly LedgerEntry[];
+  /** Certificates for the same keys that stay valid. */
+  readonly spared: readonly LedgerEntry[];
+  /** The users whose password is replaced too. */
+  readonly leaked: readonly string[];
+}
+
+/**
+ * Revokes nothing: pass the selection to `endCredentials`.
+ * @param typed names, serial numbers or files
+ */
+export async function planRevocation(
+  workspace: Workspace,
+  typed: readonly string[],
+  reason: RevocationReason,
+): Promise<PlannedRevocation> {
+  const { plan, dir } = workspace;
+  const now = workspace.now();
+  await requireCa(plan, dir);
+  const { issued, renewable } = await synchronizePortal(plan, dir, now);
+  const names = await resolveCertificateFiles(workspace, typed);
+  const { entries, spared } = await withDirLedgers(workspace, (ledgers) => {
+    const { chosen, spared } = choose(ledgers, names, reason, now);
+    const serials = reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], chosen, typed);
+    const others = serials.flatMap((serial) => ledgers.map((each) => each.find(serial)).find(Boolean) ?? []);
+    return { entries: [...chosen, ...others], spared };
+  });
+  const selection = { kind: 'certificates', entries, reason } as const;
+  const valid = entries.filter((entry) => stateOf(entry, now) !== 'revoked');
+  return { selection, valid, spared, leaked: await findLeakedPasswords(workspace, selection) };
+}
+
+/**
+ * During a rotation, a key has a certificate of each CA. Both are revoked if the key is compromised, or is that of the portal's CA.
+ * @returns also the counterparts that stay valid
+ */
+function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: RevocationReason, now: Date) {
+  const named = selectLedgerEntries(ledgers, wanted, now);
+  const found = named.flatMap((entry) => findSameKeyCertificates(ledgers, entry, now));
+  const counterparts = new Map(found.map((entry) => [entry.serial, entry]));
+  for (const { serial } of named) counterparts.delete(serial);
+  const isIncluded = ({ profile }: LedgerEntry): boolean => reason === 'key-compromise' || profile === 'intermediate';
+  const others = [...counterparts.values()];
+  return { chosen: [...named, ...others.filter(isIncluded)], spared: others.filter((entry) => !isIncluded(entry)) };
+}
+
+/**
+ * A device can renew with any of its portal certificates, even a recently expired one, so all are revoked together.
+ * @param names as they were typed: a user's name stands for all their devices
+ * @returns the serial numbers that `chosen` lacks
+ */
+function ofSameDevices(
+  issued: readonly IssuedCertificate[],
+  chosen: readonly LedgerEntry[],
+  names: readonly string[],
+): string[] {
+  const serials = new Set(chosen.map(({ serial }) => serial));
+  const devices = new Set(
+    issued.filter(({ serial, name }) => serials.has(serial) || names.includes(name)).map(certificateDeviceId),
+  );
+  return [
+    ...new Set(
+      issued
+        .filter((each) => !serials.has(each.serial) && devices.has(certificateDeviceId(each)))
+        .map(({ serial }) => serial),
+    ),
+  ];
+}
+
+/** The ledger entries whose certificates are currently installed in a client kit or a member's folder. */
+async function entriesInUse(entries: readonly LedgerEntry[], dir: string): Promise<readonly LedgerEntry[]> {
+  const used = entries.map(async ({ serial, subject, profile }) => {
+    const path =
+      profile === 'client'
+        ? kitFiles(subject).certificate
+        : join(memberFolder(subject), profile === 'peer' ? memberFiles.peerCertificate : memberFiles.serverCertificate);
+    const found = await readCertificates(join(dir, path)).catch(() => undefined);
+    return found?.[0].serial === serial;
+  });
+  const isUsed = await Promise.all(used);
+  return entries.filter((_, at) => isUsed[at]);
+}
+
+/** Says how users and members get new certificates. */
+export async function describeReplacements(
+  { plan, dir }: Workspace,
+  revoked: readonly LedgerEntry[],
+): Promise<readonly string[]> {
+  const entries = await entriesInUse(revoked, dir);
+  const users = usersOf(plan).filter(({ name }) =>
+    entries.some(({ subject, profile }) => subject === name && profile === 'client'),
+  );
+  const members = plan.members.filter(({ name }) =>
+    entries.some(({ subject, profile }) => subject === name && (profile === 'server' || profile === 'peer')),
+  );
+  return [
+    ...users.map(({ name, key }) =>
+      key === 'elsewhere'
+        ? `to get a new certificate, ${name} has to send a new request: quorate user request ${name}`
+        : `to issue a new certificate to ${name}: ${command('cert renew', name, '--new-key')}`,
+    ),
+    ...members.map(
+      ({ name }) =>
+        `the other members reject ${name} until it has a new certificate: ${command('cert renew', name, '--new-key')}`,
+    ),
+  ];
+}

@@ -1,0 +1,84 @@
+// `quorate snapshot restore` for the cluster of DIR: decides whether the snapshot replaces data, or becomes the first.
+
+import { basename, join } from 'node:path';
+import { recordClusterAuthorities } from '../../workspace/cluster-authorities.js';
+import { restoredFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import { requireAllMembersPlanned } from '../member-state/unplanned.js';
+import { applyPlanFiles } from '../plan-files.js';
+import { type RestoreOptions, type RestoreResult, restoreAllMembers } from '../restore.js';
+import { describeForeignBackup, isForeignStamp, readSnapshotStamp } from './backup-contents.js';
+import { fetchBackup, locateBackup, removeFetchedBackups } from './backup-locations.js';
+
+export interface ClusterRestore {
+  /** Whether the user can be asked, or has agreed, to replace the members' data. */
+  readonly mayReplace: boolean;
+  /** Stops the members, moves their data aside, and starts them on the snapshot. */
+  readonly replaceData: () => Promise<void>;
+  /** Called instead, once the data was created for members that are not started. */
+  readonly onRestored: (result: RestoreResult) => void;
+}
+
+/** `deploy`: the caller installs the data on the hosts. `start`: the user starts the members. */
+export type StepAfterRestore = 'none' | 'deploy' | 'start';
+
+/** @throws like `restoreAllMembers`, and what `replaceData` throws */
+export async function restoreCluster(
+  workspace: Workspace,
+  options: RestoreOptions,
+  { mayReplace, replaceData, onRestored }: ClusterRestore,
+): Promise<StepAfterRestore> {
+  const { dir, runtime } = workspace;
+  await checkMemberList(workspace);
+  const isDeployed = await runtime.driver.isDeployed(dir);
+  if (mayReplace && isDeployed) await applyPlanFiles(workspace);
+  const inherited = await findInheritedAuthorities(workspace, options.file);
+
+  const replaces = mayReplace && (isDeployed || (await runtime.driver.inPlace?.hasData(dir)));
+  if (replaces) await replaceData();
+  else onRestored(await restoreAllMembers(workspace, options));
+  // The next backups have the snapshot's stamp, until a host writes its own.
+  if (inherited.length > 0) await recordClusterAuthorities(dir, inherited);
+
+  if (replaces) return 'none';
+  return mayReplace && runtime.layout.kubeadmPki !== undefined ? 'deploy' : 'start';
+}
+
+async function checkMemberList(workspace: Workspace): Promise<void> {
+  const { plan, runtime, report } = workspace;
+  const wasCompared = await requireAllMembersPlanned(plan, workspace);
+  if (wasCompared || runtime.layout.hasMemberFiles) return;
+  const names = plan.members.map(({ name }) => name).join(', ');
+  report.warn(
+    `no member responds, so the member list was not checked. Only ${names} will be restored: add any other member to the plan first, or stop it`,
+  );
+}
+
+/** The CA of a snapshot from another cluster with the same name, which it warns of. */
+async function findInheritedAuthorities(workspace: Workspace, file: string): Promise<readonly string[]> {
+  const { plan, dir, report } = workspace;
+  const stamp = await readSnapshotStamp(workspace, file);
+  if (stamp?.authority === undefined || !(await isForeignStamp(dir, stamp))) return [];
+  report.warn(describeForeignBackup(plan.cluster.name, basename(file)));
+  return [stamp.authority];
+}
+
+/** Where the data that replaces each member's own is created. */
+export const replacementTargets = ({ plan, dir, runtime }: Workspace): RestoreResult['targets'] =>
+  plan.members.map((member) => ({
+    name: member.name,
+    dataDir: runtime.driver.inPlace?.folder(member, dir) ?? join(dir, restoredFolder, member.name),
+  }));
+
+/** Calls `use` with a local copy of the backup with this name, and deletes the copy afterwards. */
+export async function withFetchedBackup<Result>(
+  workspace: Workspace,
+  name: string,
+  use: (file: string) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await use(await fetchBackup(workspace, await locateBackup(workspace, name)));
+  } finally {
+    await removeFetchedBackups(workspace.dir);
+  }
+}

@@ -1,0 +1,206 @@
+// `quorate cert renew`: decides which certificates are renewed, in DIR and on kubeadm's hosts, and renews them.
+
+import type { LedgerEntry } from '#pki';
+import { needsCaImport, requireCa } from '../../artifacts/missing-ca.js';
+import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
+import { collectInventory } from '../../certificates/inventory/inventory.js';
+import {
+  type CertificateRef,
+  filterDueForRenewal,
+  findByName,
+  listCertificates,
+  type ManagedCertificate,
+  readCertificates,
+  selectCertificatesByName,
+} from '../../certificates/managed.js';
+import { renewManagedCertificates } from '../../certificates/renew.js';
+import { findValidWithKey } from '../../certificates/revoking.js';
+import { usageError } from '../../errors/usage.js';
+import { kitUsersOf, type Member } from '../../plan/plan.js';
+import { probeMembers } from '../../probes/members.js';
+import { kitProbe } from '../../probes/users.js';
+import type { Verification } from '../../probes/verification.js';
+import { withDirLedgers } from '../../workspace/authority.js';
+import { kitFiles } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.js';
+
+/** Without names and `all`, it is for the certificates that are due. */
+export interface RenewalRequest {
+  readonly names: readonly string[];
+  readonly all: boolean;
+  readonly newKey: boolean;
+}
+
+export interface PlannedRenewal {
+  /** The certificates in DIR, as they are before the renewal. */
+  readonly files: readonly ManagedCertificate[];
+  /** The members whose certificates kubeadm keeps on their hosts. */
+  readonly hosts: readonly Member[];
+  /** What is due, but is not renewed by this command. */
+  readonly remaining: readonly InventoryEntry[];
+  readonly onlyDue: boolean;
+  readonly newKey: boolean;
+}
+
+export interface Renewal {
+  readonly files: readonly ManagedCertificate[];
+  /** Undefined if the user did not confirm it. */
+  readonly onHosts: readonly RenewedHostCertificate[] | undefined;
+  readonly verifications: readonly Verification[];
+}
+
+/** The certificates in DIR that its CA can renew. */
+export const listRenewable = async ({ plan, dir }: Workspace): Promise<readonly CertificateRef[]> =>
+  (await needsCaImport(plan, dir)) ? [] : listCertificates(plan, dir);
+
+/** The inventory, or its entries with these names. */
+export async function inspectCertificates(
+  workspace: Workspace,
+  listed: readonly CertificateRef[],
+  names: readonly string[],
+): Promise<readonly InventoryEntry[]> {
+  const { plan, dir, now } = workspace;
+  const read = (some: readonly CertificateRef[]) => readCertificates(some, dir, now());
+  if (names.length === 0) return collectInventory(plan, workspace, { managed: await read(listed), mayAsk: true });
+  const entries = selectCertificatesByName(await collectInventory(plan, workspace, { mayAsk: true }), names);
+  // Only these keys are compared, so that a damaged file of another user does not fail the check.
+  const paths = new Set(entries.map(({ where }) => where));
+  const managed = await read(listed.filter(({ artifact }) => paths.has(artifact.path)));
+  const standings = new Map(managed.map(({ artifact, standing }) => [artifact.path, standing]));
+  return entries.map((entry) => ({ ...entry, standing: standings.get(entry.where) ?? entry.standing }));
+}
+
+/** Changes nothing. @throws WizardError `usage`, and like `requireCa` */
+export async function planRenewal(
+  workspace: Workspace,
+  listed: readonly CertificateRef[],
+  request: RenewalRequest,
+): Promise<PlannedRenewal> {
+  const { plan, dir, now } = workspace;
+  const { names, all, newKey } = request;
+  await requireCa(plan, dir);
+  const candidates = names.length === 0 ? listed : await selectNamed(workspace, listed, names);
+  const held = await readCertificates(candidates, dir, now());
+  const onlyDue = names.length === 0 && !all;
+  const inventory = onlyDue ? await collectInventory(plan, workspace, { managed: held, mayAsk: true }) : [];
+  const due = inventory.filter(needsRenewal);
+  const hosts = chooseHosts(workspace, request, due);
+  if (hosts.length > 0 && newKey)
+    throw usageError("the keys of kubeadm's etcd stay on its hosts", 'omit --new-key, or name only users');
+  const remaining = due.filter(({ kind, member }) => kind !== 'file' && !hosts.some((each) => each === member));
+  return { files: chooseFiles(workspace, request, held), hosts, remaining, onlyDue, newKey };
+}
+
+/** The named files in DIR. @throws WizardError `usage`, which says how to renew a certificate of another kind */
+async function selectNamed(
+  workspace: Workspace,
+  listed: readonly CertificateRef[],
+  asked: readonly string[],
+): Promise<readonly CertificateRef[]> {
+  const names = asked.filter((name) => !kubeadmMembers(workspace).some((member) => isOfMember(name, member)));
+  const absent = names.find((name) => findByName(listed, name).length === 0);
+  if (absent !== undefined) await refuseOtherKind(workspace, absent);
+  return selectCertificatesByName(listed, names);
+}
+
+async function refuseOtherKind(workspace: Workspace, name: string): Promise<void> {
+  const [other] = findByName(await collectInventory(workspace.plan, workspace, { only: 'dir' }), name);
+  if (other === undefined) return;
+  const why = other.kind === 'single' ? ': its key is not in DIR' : '';
+  throw usageError(`cert renew can't renew ${name}${why}`, other.next);
+}
+
+const kubeadmMembers = ({ plan, runtime }: Workspace): readonly Member[] =>
+  runtime.layout.kubeadmPki === undefined ? [] : plan.members;
+
+/** @param name `MEMBER`, or `MEMBER/PROFILE` */
+const isOfMember = (name: string, member: Member): boolean => name.split('/')[0] === member.name;
+
+/** The kubeadm members that were named, or whose certificates are due for renewal. */
+function chooseHosts(
+  workspace: Workspace,
+  { names, all }: RenewalRequest,
+  due: readonly InventoryEntry[],
+): readonly Member[] {
+  const members = kubeadmMembers(workspace);
+  if (names.length > 0) return members.filter((member) => names.some((name) => isOfMember(name, member)));
+  return members.filter((member) => all || due.some((each) => each.member === member));
+}
+
+/** Renewing a revoked certificate restores access, so it must be named explicitly. */
+function chooseFiles(
+  { report }: Workspace,
+  { names, all }: RenewalRequest,
+  held: readonly ManagedCertificate[],
+): readonly ManagedCertificate[] {
+  if (names.length > 0) return held;
+  if (!all) return filterDueForRenewal(held);
+  const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
+  if (revoked.length > 0) report.say(`note: skipping revoked certificates: ${revoked.join(', ')}`);
+  return held.filter(({ standing }) => standing !== 'revoked');
+}
+
+const describeHosts = (members: readonly Member[]): string =>
+  `kubeadm's certificates on ${members.map(({ name }) => name).join(', ')}`;
+
+/** The result of a dry run. */
+export function previewRenewal({ report }: Workspace, { files, hosts }: PlannedRenewal): Renewal {
+  if (hosts.length > 0) report.say(`${describeHosts(hosts)} would be renewed`);
+  return { files, onHosts: [], verifications: [] };
+}
+
+/** @param days the validity; by default the plan's */
+export async function renewCertificates(
+  workspace: Workspace,
+  { files, hosts, newKey }: PlannedRenewal,
+  days: number | undefined,
+): Promise<Renewal> {
+  const { plan, dir, now, passphrases, signal, report } = workspace;
+  const progress = (done: number, name: string): void => report.progress(`[${done + 1}/${files.length}] ${name}`);
+  const notes = await renewManagedCertificates({ dir, now, passphrases, signal, held: files, days, newKey, progress });
+  for (const note of notes) report.say(`note: ${note}`);
+  const renewed = await readCertificates(files, dir, now());
+  const onHosts = await renewOnHosts(workspace, hosts, days ?? plan.pki.certDays);
+  const verifications = newKey ? await verifyNewKits(workspace, files) : [];
+  return { files: renewed, onHosts, verifications };
+}
+
+async function renewOnHosts(
+  workspace: Workspace,
+  members: readonly Member[],
+  days: number,
+): Promise<Renewal['onHosts']> {
+  const { report } = workspace;
+  if (members.length === 0) return [];
+  if (!(await workspace.confirm(`Renew ${describeHosts(members)} now, as root?`))) {
+    report.warn(`${describeHosts(members)} were not renewed: add --yes`);
+    return undefined;
+  }
+  const { renewKubeadmCertificates } = await import('../kubernetes/kubeadm-certificates.js');
+  const renewed: RenewedHostCertificate[] = [];
+  for (const member of members) {
+    renewed.push(...(await renewKubeadmCertificates(workspace, member, days)));
+    report.say(`renewed the certificates on the host of ${member.name}; nothing has to be restarted`);
+  }
+  return renewed;
+}
+
+/** A new key restores the access of a user whose certificate was revoked. */
+function verifyNewKits(workspace: Workspace, renewed: readonly ManagedCertificate[]): Promise<readonly Verification[]> {
+  const paths = new Set(renewed.map(({ artifact }) => artifact.path));
+  const users = kitUsersOf(workspace.plan).filter(({ name }) => paths.has(kitFiles(name).certificate));
+  const probes = users.map(({ name }) => kitProbe(workspace.dir, name));
+  return probeMembers(workspace, probes);
+}
+
+/** The valid certificates of the keys that were replaced. Earlier renewals kept a key, so it may have several. */
+export const findCertificatesOfOldKeys = (
+  workspace: Workspace,
+  { files }: PlannedRenewal,
+): Promise<readonly LedgerEntry[]> =>
+  withDirLedgers(workspace, (ledgers) =>
+    files.flatMap(({ certificate }) =>
+      certificate ? findValidWithKey(ledgers, certificate.commonName, certificate.pem, workspace.now()) : [],
+    ),
+  );
