@@ -10,7 +10,7 @@ import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '..
 import { parseFlagValue } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFile, SourceFiles } from './sources/files.js';
-import type { ProcessLaunch } from './sources/launch.js';
+import type { ProcessLaunch, YamlMapping } from './sources/launch.js';
 import { readYamlDocuments } from './sources/yaml.js';
 import { isResolved } from './values.js';
 
@@ -55,6 +55,60 @@ function ignoredHint(key: string, known: readonly string[]): string {
   );
 }
 
+/** A key of the file with its value. */
+interface Entry {
+  readonly key: string;
+  /** The name of its flag, which in a section may have a prefix. */
+  readonly name: string;
+  readonly value: unknown;
+  /** The keys that etcd knows at this place in the file. */
+  readonly known: readonly string[];
+}
+
+/** The entries at the top level, with those of each TLS section in its place. */
+function entriesOf(document: YamlMapping): Entry[] {
+  const topKeys = [...etcdFlags.keys(), ...tlsSections.keys()].filter(isConfigFileKey);
+  return Object.entries(document).flatMap(([key, value]): Entry[] => {
+    const prefix = tlsSections.get(key);
+    return prefix === undefined ? [{ key, name: key, value, known: topKeys }] : sectionEntries(value, prefix);
+  });
+}
+
+const sectionEntries = (section: unknown, prefix: string): Entry[] =>
+  Object.entries(asRecord(section)).map(([key, value]) => ({ key, name: prefix + key, value, known: sectionKeys }));
+
+function isReadBy({ program }: ProcessLaunch, release: EtcdVersion | undefined, { key, name, known }: Entry): boolean {
+  if (program !== 'etcd') return describeSetting(name) !== undefined;
+  const flag = etcdFlags.get(name);
+  return known.includes(key) && flag !== undefined && isFlagInRelease(flag, release);
+}
+
+function ignoredKeyFindings({ key, name, value, known }: Entry, where: string): DoctorFinding[] {
+  if (!value || etcdFlags.get(name)?.until === 3) return [];
+  return [doctorWarningFinding('settings-ignored', where, `etcd ignores the key ${key}`, ignoredHint(key, known))];
+}
+
+const hasYamlType = (value: unknown, yamlType: string): boolean =>
+  yamlType === 'object' ? Array.isArray(value) : typeof value === yamlType;
+
+/** @returns the value as `Settings` has it, and a finding if etcd refuses it */
+function parseEntry({ key, name, value }: Entry, where: string): { setting: string; refusal?: DoctorFinding } {
+  const type = etcdFlags.get(name)?.type ?? 'text';
+  const unit = type === 'duration' && typeof value === 'number' ? 'ns' : '';
+  const text = `${value}${unit}`;
+  const { value: setting, expected } = parseFlagValue(name, type, text);
+  const refused = (what: string, hint: string) => ({
+    setting,
+    refusal: doctorErrorFinding('settings-refused', where, what, hint),
+  });
+  const [yamlType, typeHint] = yamlTypes[type];
+  if (isResolved(text) && !hasYamlType(value, yamlType))
+    return refused(`${key} has a value of the wrong type`, typeHint);
+  if (expected !== undefined && text !== '')
+    return refused(`${key} has the invalid value ${quoteValue(text)}`, `use ${expected}`);
+  return { setting };
+}
+
 export function readConfiguration(
   file: SourceFile,
   files: SourceFiles,
@@ -62,47 +116,20 @@ export function readConfiguration(
   release: EtcdVersion | undefined,
 ): { readonly member: ConfiguredMember; readonly findings: readonly DoctorFinding[] } {
   const where = file.name;
+  const documents = readYamlDocuments(file, files, 'yaml-invalid');
+  const entries = entriesOf(documents?.[0] ?? {}).filter(
+    ({ key, value }) => value !== null && !otherKeys.includes(key),
+  );
   const settings = new Map<string, string>();
   const findings: DoctorFinding[] = [];
-  const isEtcd = launch.program === 'etcd';
-
-  function read(key: string, name: string, value: unknown, known: readonly string[]): void {
-    const flag = etcdFlags.get(name);
-    if (value === null || otherKeys.includes(key)) return;
-    const isRead = isEtcd
-      ? known.includes(key) && flag !== undefined && isFlagInRelease(flag, release)
-      : describeSetting(name) !== undefined;
-    if (!isRead) {
-      if (value && flag?.until !== 3)
-        findings.push(
-          doctorWarningFinding('settings-ignored', where, `etcd ignores the key ${key}`, ignoredHint(key, known)),
-        );
-      return;
+  for (const entry of entries) {
+    if (!isReadBy(launch, release, entry)) {
+      findings.push(...ignoredKeyFindings(entry, where));
+      continue;
     }
-    const { type = 'text' } = flag ?? {};
-    const text = `${value}${type === 'duration' && typeof value === 'number' ? 'ns' : ''}`;
-    const [yamlType, typeHint] = yamlTypes[type];
-    const parsed = parseFlagValue(name, type, text);
-    if (isResolved(text) && (typeof value !== yamlType || (yamlType === 'object' && !Array.isArray(value))))
-      findings.push(doctorErrorFinding('settings-refused', where, `${key} has a value of the wrong type`, typeHint));
-    else if (parsed.expected !== undefined && text !== '')
-      findings.push(
-        doctorErrorFinding(
-          'settings-refused',
-          where,
-          `${key} has the invalid value ${quoteValue(text)}`,
-          `use ${parsed.expected}`,
-        ),
-      );
-    if (parsed.value !== '') settings.set(name, parsed.value);
-  }
-
-  const documents = readYamlDocuments(file, files, 'yaml-invalid');
-  const topKeys = [...etcdFlags.keys(), ...tlsSections.keys()].filter(isConfigFileKey);
-  for (const [key, value] of Object.entries(documents?.[0] ?? {})) {
-    const prefix = tlsSections.get(key);
-    if (prefix === undefined) read(key, key, value, topKeys);
-    else for (const [inner, each] of Object.entries(asRecord(value))) read(inner, prefix + inner, each, sectionKeys);
+    const { setting, refusal } = parseEntry(entry, where);
+    if (refusal !== undefined) findings.push(refusal);
+    if (setting !== '') settings.set(entry.name, setting);
   }
   const gaps = [...file.gaps, ...(documents === undefined ? [`${where} is not valid YAML`] : [])];
   return { member: { launch, where, settings, isFromFile: true, release, gaps }, findings };

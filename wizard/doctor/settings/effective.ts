@@ -48,44 +48,58 @@ class SettingsReader {
 
   /** By the rules of Go's `flag` package: one dash or two, and booleans only take a value after `=`. */
   readArguments(): void {
-    const { args, where } = this.#launch;
+    const { args } = this.#launch;
     for (let at = 0; at < args.length; at++) {
       const word = args[at] ?? '';
       const [, name, given] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
       if (startsUnresolved(word)) this.gaps.push(`the arguments in ${word} are not known`);
       else if (name === undefined) this.#refuse(`${quoteValue(word)} is not a valid flag`, strayHint(word));
-      else {
-        const flag = this.#flag(name);
-        const takesNext =
-          given === undefined && (flag === undefined ? !args[at + 1]?.startsWith('-') : flag.type !== 'boolean');
-        const text = takesNext ? args[++at] : (given ?? 'true');
-        this.#onCommandLine.add(name);
-        if (flag === undefined || !isFlagInRelease(flag, this.#release))
-          this.findings.push(unsupportedFlagFinding(name, where, this.#release));
-        if (flag === undefined) continue;
-        if (text === undefined) this.#refuse(`--${name} has no value`, 'add one');
-        else this.#set(name, flag, text, `--${name}`);
-      }
+      else if (given !== undefined) this.#readFlag(name, given);
+      else if (this.#takesNextWord(name, args[at + 1])) this.#readFlag(name, args[++at]);
+      else this.#readFlag(name, 'true');
     }
   }
 
+  /** An unknown flag is assumed to take the next word, unless that looks like another flag. */
+  #takesNextWord(name: string, next: string | undefined): boolean {
+    const flag = this.#flag(name);
+    return flag === undefined ? !next?.startsWith('-') : flag.type !== 'boolean';
+  }
+
+  /** @param text undefined if the command line ends before the value */
+  #readFlag(name: string, text: string | undefined): void {
+    const flag = this.#flag(name);
+    this.#onCommandLine.add(name);
+    if (flag === undefined || !isFlagInRelease(flag, this.#release))
+      this.findings.push(unsupportedFlagFinding(name, this.#launch.where, this.#release));
+    if (flag === undefined) return;
+    if (text === undefined) this.#refuse(`--${name} has no value`, 'add one');
+    else this.#set(name, flag, text, `--${name}`);
+  }
+
   readEnvironment(): void {
-    const { environment, where, defaults = {} } = this.#launch;
-    for (const [variable, text] of environment) {
-      if (!variable.startsWith('ETCD_')) continue;
-      const name = variable.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-');
-      const flag = this.#flag(name);
-      if (this.#onCommandLine.has(name))
-        this.#refuse(`${variable} and --${name} are both set`, 'remove one of them, even if their values are the same');
-      else if (flag !== undefined && isFlagInRelease(flag, this.#release)) {
-        if (text !== '') this.#set(name, flag, text, variable);
-      } else if (text !== '' && !this.#isForOthers(variable, text)) {
-        const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(flagToEnvName)) : undefined;
-        const what = `${variable} is not a setting of ${flag === undefined ? 'etcd' : 'this version of etcd'}`;
-        this.findings.push(doctorWarningFinding('settings-ignored', where, what, hint ?? 'remove it'));
-      }
-    }
+    const { environment, defaults = {} } = this.#launch;
+    for (const [variable, text] of environment) if (variable.startsWith('ETCD_')) this.#readVariable(variable, text);
     for (const [name, value] of Object.entries(defaults)) if (!this.settings.has(name)) this.settings.set(name, value);
+  }
+
+  #readVariable(variable: string, text: string): void {
+    const name = variable.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-');
+    if (this.#onCommandLine.has(name)) {
+      this.#refuse(`${variable} and --${name} are both set`, 'remove one of them, even if their values are the same');
+      return;
+    }
+    if (text === '') return;
+    const flag = this.#flag(name);
+    if (flag !== undefined && isFlagInRelease(flag, this.#release)) this.#set(name, flag, text, variable);
+    else if (!this.#isForOthers(variable, text)) this.#warnOfIgnored(variable, flag);
+  }
+
+  /** @param flag the one that the variable sets in other versions of etcd */
+  #warnOfIgnored(variable: string, flag: EtcdFlag | undefined): void {
+    const what = `${variable} is not a setting of ${flag === undefined ? 'etcd' : 'this version of etcd'}`;
+    const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(flagToEnvName)) : undefined;
+    this.findings.push(doctorWarningFinding('settings-ignored', this.#launch.where, what, hint ?? 'remove it'));
   }
 
   #isForOthers(variable: string, text: string): boolean {

@@ -22,7 +22,7 @@ import { referencedFileFindings } from './named-files.js';
 import { permissionFindings } from './permissions.js';
 import { podRule } from './pods.js';
 import { settingsRules, unauthenticatedUrls } from './rules.js';
-import { SourceFiles } from './sources/files.js';
+import { type SourceFile, SourceFiles } from './sources/files.js';
 import type { ProcessLaunch } from './sources/launch.js';
 import { findLaunchesInFile } from './sources/read.js';
 import { startupFailureRule } from './start.js';
@@ -132,13 +132,25 @@ function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
   ];
 }
 
+interface CheckedMember {
+  readonly member: ConfiguredMember;
+  readonly verdict: MemberVerdict;
+  readonly findings: readonly DoctorFinding[];
+}
+
+/** The version of etcd that a member is checked for; undefined if it is unknown, or if the member is not etcd. */
+function releaseOf({ program, image }: ProcessLaunch, options: ExamineFilesOptions): EtcdVersion | undefined {
+  if (program !== 'etcd') return undefined;
+  return options.release ?? (image ? image.release : options.installed);
+}
+
 async function checkMember(
   launch: ProcessLaunch,
   files: SourceFiles,
   options: ExamineFilesOptions,
-): Promise<[MemberVerdict, DoctorFinding[], ConfiguredMember]> {
+): Promise<CheckedMember> {
   const isEtcd = launch.program === 'etcd';
-  const release = isEtcd ? (options.release ?? (launch.image ? launch.image.release : options.installed)) : undefined;
+  const release = releaseOf(launch, options);
   const { member, findings: syntax } = await resolveEffectiveSettings(launch, release, files);
   const isSupported = release === undefined || !isReleaseBefore(release, [3, 4]);
   const isEtcdOnly = ({ code }: DoctorFinding): boolean => code === 'settings-refused';
@@ -162,7 +174,76 @@ async function checkMember(
     starts: fails ? false : isCertain || null,
     anonymousUrls: unauthenticatedUrls(member).map(({ text }) => text),
   };
-  return [verdict, findings, member];
+  return { member, verdict, findings };
+}
+
+const isEtcdctl = ({ program }: ProcessLaunch): boolean => program === 'etcdctl';
+const isMember = ({ program }: ProcessLaunch): boolean => program === 'etcd' || program === 'quorate serve';
+
+/** Collects what the files start, and the findings about it. */
+class Examination {
+  readonly #files: SourceFiles;
+  readonly #options: ExamineFilesOptions;
+  readonly #members: ConfiguredMember[] = [];
+  readonly #verdicts: MemberVerdict[] = [];
+  readonly #findings: DoctorFinding[] = [];
+  /** By the name of their file. */
+  readonly #etcdctlCommands = new Map<string, readonly ProcessLaunch[]>();
+  /** The names of the files in which nothing was found to check. */
+  readonly #withoutLaunch = new Set<string>();
+
+  constructor(files: SourceFiles, options: ExamineFilesOptions) {
+    this.#files = files;
+    this.#options = options;
+  }
+
+  async checkFile(file: SourceFile): Promise<void> {
+    const files = this.#files;
+    const unreadBefore = files.unreadParts;
+    const all = await findLaunchesInFile(file, files);
+    const isPartial = files.unreadParts > unreadBefore;
+    if (all.some(isEtcdctl)) this.#etcdctlCommands.set(file.name, all.filter(isEtcdctl));
+
+    const launches = all.filter((launch) => !isEtcdctl(launch));
+    if (launches.some(({ pod }) => pod?.isStatic)) this.#findings.push(...(await manifestCopyFindings(file.path)));
+    if (launches.length > 0) this.#withoutLaunch.delete(file.container ?? '');
+    else if (file.container === undefined) this.#withoutLaunch.add(file.name);
+    for (const launch of launches) {
+      if (isMember(launch)) await this.#checkMember(launch, isPartial);
+      else this.#findings.push(...(await clientFindings(launch, files, this.#options)));
+    }
+  }
+
+  /** @param isPartial whether a part of its file was not read, which might keep the member from starting */
+  async #checkMember(launch: ProcessLaunch, isPartial: boolean): Promise<void> {
+    const { member, verdict, findings } = await checkMember(launch, this.#files, this.#options);
+    this.#members.push(member);
+    this.#verdicts.push(isPartial && verdict.starts ? { ...verdict, starts: null } : verdict);
+    this.#findings.push(...findings);
+  }
+
+  /** Call after the last file, because the commands are compared with the members of all files. */
+  async checkEtcdctlCommands(): Promise<void> {
+    if (this.#members.length === 0) return;
+    for (const [name, commands] of this.#etcdctlCommands) {
+      this.#withoutLaunch.delete(name);
+      for (const command of commands)
+        this.#findings.push(...(await etcdctlFindings(command, this.#members, this.#options.now)));
+    }
+  }
+
+  report(): ConfigFilesReport {
+    const files = this.#files;
+    const hasError = (name: string): boolean =>
+      files.findings.some(({ where, severity }) => where === name && severity === 'error');
+    const unread = [...this.#withoutLaunch]
+      .filter((name) => !hasError(name))
+      .map((name) =>
+        doctorWarningFinding('no-settings', name, 'it does not start etcd, or its format is not supported'),
+      );
+    const findings = dedupeAndSortFindings([...files.findings, ...this.#findings, ...unread]);
+    return { read: files.read, members: this.#verdicts, ...toDoctorReport(findings) };
+  }
 }
 
 /** @throws WizardError `files-refused`, PkiError for a given file that can't be read */
@@ -171,41 +252,8 @@ export async function examineConfigFiles(
   options: ExamineFilesOptions,
 ): Promise<ConfigFilesReport> {
   const files = await SourceFiles.open(paths);
-  const members: MemberVerdict[] = [];
-  const found: DoctorFinding[] = [];
-  const configured: ConfiguredMember[] = [];
-  const commands = new Map<string, readonly ProcessLaunch[]>();
-  const withoutLaunch = new Set<string>();
-  for (let file = files.next(); file !== undefined; file = files.next()) {
-    const unreadBefore = files.unreadParts;
-    const all = await findLaunchesInFile(file, files);
-    const isPartial = files.unreadParts > unreadBefore;
-    const launches = all.filter(({ program }) => program !== 'etcdctl');
-    if (launches.length < all.length)
-      commands.set(
-        file.name,
-        all.filter(({ program }) => program === 'etcdctl'),
-      );
-    if (launches.some(({ pod }) => pod?.isStatic)) found.push(...(await manifestCopyFindings(file.path)));
-    if (launches.length > 0) withoutLaunch.delete(file.container ?? '');
-    else if (file.container === undefined) withoutLaunch.add(file.name);
-    for (const launch of launches) {
-      const isMember = launch.program === 'etcd' || launch.program === 'quorate serve';
-      const [verdict, findings, member] = isMember
-        ? await checkMember(launch, files, options)
-        : [undefined, await clientFindings(launch, files, options)];
-      if (verdict !== undefined) members.push(isPartial && verdict.starts ? { ...verdict, starts: null } : verdict);
-      if (member !== undefined) configured.push(member);
-      found.push(...findings);
-    }
-  }
-  for (const [name, launches] of configured.length === 0 ? [] : commands) {
-    withoutLaunch.delete(name);
-    for (const launch of launches) found.push(...(await etcdctlFindings(launch, configured, options.now)));
-  }
-  const unread = [...withoutLaunch]
-    .filter((name) => !files.findings.some(({ where, severity }) => where === name && severity === 'error'))
-    .map((name) => doctorWarningFinding('no-settings', name, 'it does not start etcd, or its format is not supported'));
-  const report = toDoctorReport(dedupeAndSortFindings([...files.findings, ...found, ...unread]));
-  return { read: files.read, members, ...report };
+  const examination = new Examination(files, options);
+  for (let file = files.next(); file !== undefined; file = files.next()) await examination.checkFile(file);
+  await examination.checkEtcdctlCommands();
+  return examination.report();
 }

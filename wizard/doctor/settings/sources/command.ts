@@ -60,32 +60,62 @@ export async function findLaunchesInCommand(
   files: SourceFiles,
 ): Promise<ProcessLaunch[]> {
   const [command = '', ...args] = words;
-  const [name, program] = [basename(command), programOf(words)];
   const context = { ...outer, depth: outer.depth + 1 };
   if (context.depth > maxDepth) {
     files.skip(context.where, `commands are nested more than ${maxDepth} deep`);
     return [];
   }
   if (args.some((word) => /^--?(version|help|h)$/.test(word))) return [];
+  const program = programOf(words);
   if (program !== undefined) return [{ ...context, program, args: args.slice(program.includes(' ') ? 1 : 0) }];
-  if (wrappers.includes(name)) {
-    const start = args.findIndex(isCommand);
-    const variables = args
-      .slice(0, start)
-      .map(parseAssignment)
-      .filter((pair) => pair !== undefined);
-    const inner = userSwitchers.includes(name) ? { ...context, account: undefined } : context;
-    return start < 0 ? [] : findLaunchesInCommand(args.slice(start), withVariables(inner, variables), files);
-  }
+  const name = basename(command);
+  if (wrappers.includes(name)) return launchesOfWrapper(name, args, context, files);
   if (runtimes.includes(name) && args.includes('run'))
     return launchesOfRun(args.slice(args.indexOf('run') + 1), context, files);
-  const inline = shells.includes(name) ? args.findIndex((word) => /^-[a-z]*c[a-z]*$/.test(word)) : -1;
-  if (inline >= 0) return findLaunchesInScript(args[inline + 1] ?? '', context, files);
-  const path = shells.includes(name) ? args.find((word) => !word.startsWith('-')) : command;
-  if (path === undefined || !isResolved(path) || !(path.endsWith('.sh') || /etcd/.test(basename(path)))) return [];
-  const script = path.includes('/') || path.endsWith('.sh') ? await files.follow(path, 'script', context) : undefined;
-  if (script === undefined) return [];
-  if ('text' in script) return findLaunchesInScript(script.text, context, files, words.slice(words.indexOf(path) + 1));
+  if (shells.includes(name)) return launchesOfShell(args, context, files);
+  return launchesOfScriptFile(words, context, files);
+}
+
+async function launchesOfWrapper(
+  wrapper: string,
+  args: readonly string[],
+  outer: LaunchContext,
+  files: SourceFiles,
+): Promise<ProcessLaunch[]> {
+  const start = args.findIndex(isCommand);
+  if (start < 0) return [];
+  const variables = args
+    .slice(0, start)
+    .map(parseAssignment)
+    .filter((pair) => pair !== undefined);
+  const context = userSwitchers.includes(wrapper) ? { ...outer, account: undefined } : outer;
+  return findLaunchesInCommand(args.slice(start), withVariables(context, variables), files);
+}
+
+/** A shell runs the text after `-c`, or else the file after its options. */
+async function launchesOfShell(
+  args: readonly string[],
+  context: LaunchContext,
+  files: SourceFiles,
+): Promise<ProcessLaunch[]> {
+  const inlineAt = args.findIndex((word) => /^-[a-z]*c[a-z]*$/.test(word));
+  if (inlineAt >= 0) return findLaunchesInScript(args[inlineAt + 1] ?? '', context, files);
+  const fileAt = args.findIndex((word) => !word.startsWith('-'));
+  return fileAt < 0 ? [] : launchesOfScriptFile(args.slice(fileAt), context, files);
+}
+
+/** `start.sh` or `./run-etcd`, but not `run-etcd`, which would be looked up in PATH. */
+const mayBeStartScript = (path: string): boolean =>
+  path.endsWith('.sh') || (path.includes('/') && basename(path).includes('etcd'));
+
+async function launchesOfScriptFile(
+  [path = '', ...args]: readonly string[],
+  context: LaunchContext,
+  files: SourceFiles,
+): Promise<ProcessLaunch[]> {
+  if (!isResolved(path) || !mayBeStartScript(path)) return [];
+  const script = await files.follow(path, 'script', context);
+  if ('text' in script) return findLaunchesInScript(script.text, context, files, args);
   files.skip(path, `it ${script.reason}`);
   return [];
 }

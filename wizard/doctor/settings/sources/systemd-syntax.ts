@@ -44,22 +44,31 @@ const escapes: Readonly<Record<string, string>> = {
   ' ': ' ',
 };
 
+/** Resolves a backslash with the character after it. Single characters and unknown escapes stay as they are. */
+const unescapeToken = (token: string): string => escapes[token.slice(1)] ?? token;
+
 /** Splits a command line or a list of assignments into words. Undefined if a quote is not closed. */
 export function splitWords(text: string): string[] | undefined {
   const words: string[] = [];
   let word: string | undefined;
   let quote = '';
+  const endWord = (): void => {
+    if (word !== undefined) words.push(word);
+    word = undefined;
+  };
   for (const [token] of text.matchAll(/\\.|./gs)) {
     if (quote === '' && /^\s$/.test(token)) {
-      if (word !== undefined) words.push(word);
-      word = undefined;
-    } else if (token === quote || (quote === '' && /^["']$/.test(token))) {
-      quote = token === quote ? '' : token;
-      word ??= '';
-    } else word = (word ?? '') + (token.length === 2 ? (escapes[token.charAt(1)] ?? token) : token);
+      endWord();
+      continue;
+    }
+    // Even a pair of quotes with nothing between them is a word.
+    word ??= '';
+    if (token === quote) quote = '';
+    else if (quote === '' && /^["']$/.test(token)) quote = token;
+    else word += unescapeToken(token);
   }
-  if (quote !== '') return undefined;
-  return word === undefined ? words : [...words, word];
+  endWord();
+  return quote === '' ? words : undefined;
 }
 
 export interface EnvironmentFile {
