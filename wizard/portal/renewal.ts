@@ -14,7 +14,7 @@ import { recordKeyId } from '../access/records/sealed.js';
 import { WizardError } from '../errors/errors.js';
 import { portalLink } from '../operations/portal/contact.js';
 import type { PortalContext } from './context.js';
-import { deviceKeyTypeOf, portalKeyTypeFor } from './device-keys.js';
+import { type DeviceKeyType, deviceKeyTypeOf, portalKeyTypeFor } from './device-keys.js';
 import { signedOutError } from './enrolment/sign-in/account.js';
 import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
 import { certificateRejectedError } from './errors.js';
@@ -93,6 +93,23 @@ export interface SignedRequest {
 /** What the kit replaces: only its certificate, all files, or all files after a signed request. */
 type RenewalKind = 'certificate' | 'kit' | 'signed';
 
+/** What the next certificate is issued for, and by which CA. */
+interface RenewalTerms {
+  readonly key: KeyObject;
+  readonly issuer: PortalIssuer;
+  readonly portalKeyType: IssuedCertificate['portalKeyType'];
+}
+
+/** A kit that has to replace its key is first asked for a new one. Once it has sent that, it gets its next portal.pub. */
+function keyChangeFields(
+  files: PortalFiles,
+  newKeyType: DeviceKeyType | undefined,
+  newKey: KeyObject | undefined,
+): Pick<KitUpdate, 'newKeyType' | 'newPortalKey'> {
+  if (newKeyType === undefined) return {};
+  return newKey === undefined ? { newKeyType } : { newPortalKey: files.signingKeys[newKeyType].publicKey };
+}
+
 /** Renews the certificates that the portal has issued. */
 export class RenewalService {
   readonly #context: PortalContext;
@@ -154,61 +171,80 @@ export class RenewalService {
 
   /** @returns with the key that the caller's kit verifies the response with */
   async #renew(
-    { name, serial, certificate }: Caller,
+    caller: Caller,
     kind: RenewalKind,
     newKey: KeyObject | undefined,
   ): Promise<{ readonly update: KitUpdate; readonly signingKey: SigningKey }> {
-    const context = this.#context;
-    const { files, register } = context;
+    const { name, certificate } = caller;
+    const { files } = this.#context;
     const earlierIssuer = issuerOf(files, certificate);
     if (earlierIssuer === undefined) throw certificateRejectedError(`the certificate of ${name} is from another CA`);
-    const [key, ends] = [certificate.publicKey, new Date(certificate.validTo)];
-    const last = await register.renewableRecord(name, serial, deviceIdOf(key), ends < context.now() ? ends : undefined);
-    if (last.ephemeral === true) throw certificateRejectedError(`the certificate of the job ${name} can't be renewed`);
+    const last = await this.#renewableRecord(caller);
     await this.#askProvider(name);
-    const permissions = await readUserPermissions(
-      context,
-      name,
-      last.account === undefined ? certificateRejectedError : signedOutError,
-    );
-    const request = await describeLastRequest(context, name);
-    if (permissions.roles.length === 0)
-      throw new WizardError(
-        'answer-refused',
-        `${describeLostAccess(permissions)}, so your certificate is not renewed`,
-        {
-          reason: `${name} has no role`,
-          hint: `ask the administrator for a role${request === undefined ? '' : `; ${request}`}`,
-        },
-      );
+    const access = await this.#requireAccess(name, last);
+
+    const key = certificate.publicKey;
     const newKeyType = needsNewKey(files, earlierIssuer, key) ? deviceKeyTypeOf(files.authority) : undefined;
     if (newKey !== undefined) this.#checkNewKey(newKey, newKeyType, key);
-    const issuer = newKey === undefined ? earlierIssuer : files;
-    const portalKeyType = newKey === undefined ? last.portalKeyType : newKeyType;
+    const terms: RenewalTerms =
+      newKey === undefined
+        ? { key, issuer: earlierIssuer, portalKeyType: last.portalKeyType }
+        : { key: newKey, issuer: files, portalKeyType: newKeyType };
+    const issued = await this.#issue(files, last, terms, kind);
+
+    const update: KitUpdate = {
+      certificate: issued.certificate + terms.issuer.authority.chainPem,
+      ca: files.trust,
+      endpoints: files.settings.endpoints.join(','),
+      portal: portalLink(files.contact, '/'),
+      access: access.join('\n'),
+      ...keyChangeFields(files, newKeyType, newKey),
+    };
+    return { update, signingKey: earlierIssuer.signingKeys[last.portalKeyType ?? 'ecdsa-p256'] };
+  }
+
+  async #renewableRecord({ name, serial, certificate }: Caller): Promise<IssuedCertificate> {
+    const context = this.#context;
+    const ends = new Date(certificate.validTo);
+    const expiredAt = ends < context.now() ? ends : undefined;
+    const last = await context.register.renewableRecord(name, serial, deviceIdOf(certificate.publicKey), expiredAt);
+    if (last.ephemeral === true) throw certificateRejectedError(`the certificate of the job ${name} can't be renewed`);
+    return last;
+  }
+
+  /** @returns the lines that describe the user's access @throws WizardError `answer-refused` for a user without a role */
+  async #requireAccess(name: string, last: IssuedCertificate): Promise<readonly string[]> {
+    const removedError = last.account === undefined ? certificateRejectedError : signedOutError;
+    const permissions = await readUserPermissions(this.#context, name, removedError);
+    const request = await describeLastRequest(this.#context, name);
+    if (permissions.roles.length > 0) return describeAccess(permissions).concat(request ?? []);
+    throw new WizardError('answer-refused', `${describeLostAccess(permissions)}, so your certificate is not renewed`, {
+      reason: `${name} has no role`,
+      hint: `ask the administrator for a role${request === undefined ? '' : `; ${request}`}`,
+    });
+  }
+
+  /** Issues and records the certificate that follows `last`. */
+  async #issue(
+    files: PortalFiles,
+    last: IssuedCertificate,
+    { key, issuer, portalKeyType }: RenewalTerms,
+    kind: RenewalKind,
+  ): Promise<IssuedCertificate> {
+    const context = this.#context;
+    const { name } = last;
     const origin = { ...last, device: certificateDeviceId(last), portalKeyType };
-    const recent = await this.#recentOf(last, newKey ?? key);
-    const issued = recent ?? (await issueUserCertificate(context, origin, newKey ?? key, issuer));
+    const recent = await this.#recentOf(last, key);
+    const issued = recent ?? (await issueUserCertificate(context, origin, key, issuer));
     // The next CA of a company may have the name of the outgoing one.
     const chainedTo = issuer === files.outgoing ? undefined : issuer.authority.certificate.issuer;
     const trusts = kind === 'certificate' ? last.trusts : [...files.trusts];
-    await register.record({ ...issued, chainedTo, trusts, signsRequests: kind === 'signed' });
+    await context.register.record({ ...issued, chainedTo, trusts, signsRequests: kind === 'signed' });
     // A removal since the first check may have missed the new certificate, which must then not leave the portal.
-    await register.validRecord(name, last.serial);
+    await context.register.validRecord(name, last.serial);
     if (recent === undefined)
       context.log('renewed', { name, device: issued.device, serial: issued.serial, ends: issued.ends });
-    const endpoints = files.settings.endpoints.join(',');
-    const update: KitUpdate = {
-      certificate: issued.certificate + issuer.authority.chainPem,
-      ca: files.trust,
-      endpoints,
-      portal: portalLink(files.contact, '/'),
-      access: describeAccess(permissions)
-        .concat(request ?? [])
-        .join('\n'),
-      ...(newKeyType !== undefined &&
-        (newKey === undefined ? { newKeyType } : { newPortalKey: files.signingKeys[newKeyType].publicKey })),
-    };
-    return { update, signingKey: earlierIssuer.signingKeys[last.portalKeyType ?? 'ecdsa-p256'] };
+    return issued;
   }
 
   /** @param wanted undefined if the kit keeps its key @throws WizardError `usage` */

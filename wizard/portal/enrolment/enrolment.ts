@@ -79,6 +79,21 @@ const alreadyUsed = ({ method }: Invitation): EnrolmentError =>
       )
     : invitationEndedError('another key was used before', 'this invitation was used already');
 
+/** Whether no other key can take the place of the one that it has. */
+const isBoundToKey = ({ state, request }: Invitation): boolean => state === 'joined' || request !== undefined;
+
+/** @param decided with the decisions in the history, which count for an access request */
+const isApproved = (stored: Invitation, decided: Admission): boolean =>
+  stored.state === 'approved' || (stored.request !== undefined && decided.state === 'approved');
+
+/** What becomes of an invitation when a device sends its key. */
+interface Transition {
+  readonly next: Invitation;
+  readonly issued?: IssuedCertificate;
+  /** Logged once `next` is stored. */
+  readonly event?: 'waiting for approval' | 'issued' | undefined;
+}
+
 /** An invitation can outlast the access of its user. @throws WizardError `not-invited` */
 async function requireAccess(context: PortalContext, name: string): Promise<UserPermissions> {
   const permissions = await readUserPermissions(context, name, userRemovedError);
@@ -186,48 +201,54 @@ export class Enrolment {
   }
 
   /** Advances the admission for this key: to waiting for approval, or to an issued certificate. */
-  async #advance(
-    { id, name, ...decided }: Admission,
-    key: KeyObject,
-    deviceName: string | undefined,
-  ): Promise<Invitation> {
+  async #advance(admission: Admission, key: KeyObject, deviceName: string | undefined): Promise<Invitation> {
     const context = this.#context;
-    const pem = publicKeyPem(key);
+    const { id, ...decided } = admission;
     const { records } = await context.connection();
     // A waiting page polls every few seconds, which must not write each time.
-    if (decided.state === 'waiting' && decided.key === pem && decided.tries === 0) return { name, ...decided };
-    let event: string | undefined;
+    if (decided.state === 'waiting' && decided.key === publicKeyPem(key) && decided.tries === 0) return decided;
+    let event: Transition['event'];
     const invitation = await records.change(id, async (stored) => {
-      const known = requireInvitation(stored);
-      const isSameKey = known.key === undefined || known.key === pem;
-      const next = { ...known, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
-      event = undefined;
-      if (!isSameKey && (known.state === 'joined' || known.request !== undefined)) throw alreadyUsed(known);
-      if (known.state === 'joined') return { next };
-      // A restore reopens an invitation that was used after the snapshot.
-      if (
-        context.register.issued.some(
-          (each) => each.invitation === id && !keyMatchesCertificate(key, { pem: each.certificate }),
-        )
-      )
-        throw alreadyUsed(known);
-      const isApproved =
-        isSameKey && (known.state === 'approved' || (known.request !== undefined && decided.state === 'approved'));
-      if (known.approve && !isApproved) {
-        // A user who has lost the waiting key may send another one, which needs its own approval.
-        if (known.state !== 'waiting' || !isSameKey) event = 'waiting for approval';
-        return { next: { ...next, state: 'waiting' } };
-      }
-      await requireAccess(context, name);
-      event = 'issued';
-      const issued = await this.#issue(id, next, key);
-      return {
-        next: { ...next, state: 'joined', certificate: issued.certificate + context.files.authority.chainPem },
-        issued,
-      };
+      const transition = await this.#transition(admission, requireInvitation(stored), key, deviceName);
+      event = transition.event;
+      return transition;
     });
-    if (event !== undefined) context.log(event, { name, key: shortFingerprint(key) });
+    if (event !== undefined) context.log(event, { name: admission.name, key: shortFingerprint(key) });
     return invitation;
+  }
+
+  /** @param known the invitation as the store has it now */
+  async #transition(
+    admission: Admission,
+    known: Invitation,
+    key: KeyObject,
+    deviceName: string | undefined,
+  ): Promise<Transition> {
+    const pem = publicKeyPem(key);
+    const isSameKey = known.key === undefined || known.key === pem;
+    const next = { ...known, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
+    if (!isSameKey && isBoundToKey(known)) throw alreadyUsed(known);
+    if (known.state === 'joined') return { next };
+    if (this.#wasUsedForOtherKey(admission.id, key)) throw alreadyUsed(known);
+
+    // A user who has lost the waiting key may send another one, which needs its own approval.
+    const isKeyApproved = isSameKey && isApproved(known, admission);
+    if (known.approve && !isKeyApproved) {
+      const wasWaiting = isSameKey && known.state === 'waiting';
+      return { next: { ...next, state: 'waiting' }, event: wasWaiting ? undefined : 'waiting for approval' };
+    }
+
+    await requireAccess(this.#context, admission.name);
+    const issued = await this.#issue(admission.id, next, key);
+    const certificate = issued.certificate + this.#context.files.authority.chainPem;
+    return { next: { ...next, state: 'joined', certificate }, issued, event: 'issued' };
+  }
+
+  /** Asks the register, because a restore reopens an invitation that was used after the snapshot. */
+  #wasUsedForOtherKey(id: string, key: KeyObject): boolean {
+    return this.#context.register.issued.some(
+      ({ invitation, certificate }) => invitation === id && !keyMatchesCertificate(key, { pem: certificate }),
+    );
   }
 
   async #issue(invitation: string, origin: Invitation, key: KeyObject): Promise<IssuedCertificate> {
