@@ -57,7 +57,8 @@ const authorityIndex = 1;
 const scheme = Buffer.from('http://');
 const coded = Buffer.from([0x9d, 0x29, 0xae, 0xe3, 0x0c]);
 /** `#`, and its 12 bits in Huffman code. */
-const [hash, codedHash] = [0x23, 0xffa];
+const hash = 0x23;
+const codedHash = 0xffa;
 
 /** Position of a string in a block, including its length prefix (RFC 7541 5.2). */
 interface Span {
@@ -67,21 +68,37 @@ interface Span {
 
 /** Undefined when there is none, or when the block cannot be read. */
 function invalidAuthority(block: Buffer, from: number): Span | undefined {
-  const reader = new BlockReader(block, from);
-  for (;;) {
-    const first = reader.peek();
-    if (first === undefined) return undefined;
-    if ((first & 0x80) !== 0) reader.integer(7);
-    else if ((first & 0xe0) === 0x20) reader.integer(5);
-    else {
-      const name = reader.integer((first & 0x40) !== 0 ? 6 : 4);
-      if (name === 0) reader.string();
-      const value = reader.string();
-      if (value === undefined) return undefined;
-      if (name === authorityIndex) return isInvalid(block, value) ? value : undefined;
-    }
-  }
+  const value = findAuthority(new BlockReader(block, from));
+  return value !== undefined && isInvalid(block, value) ? value : undefined;
 }
+
+/** The value of the first literal field (RFC 7541 6.2) whose name is the index of `:authority`. */
+function findAuthority(reader: BlockReader): StringSpan | undefined {
+  for (let first = skipToLiteral(reader); first !== undefined; first = skipToLiteral(reader)) {
+    const isAddedToTable = (first & 0x40) !== 0;
+    const nameIndex = reader.integer(isAddedToTable ? 6 : 4);
+    const hasLiteralName = nameIndex === 0;
+    if (hasLiteralName) reader.string();
+    const value = reader.string();
+    if (value === undefined || nameIndex === authorityIndex) return value;
+  }
+  return undefined;
+}
+
+/** Skips the representations without a string. @returns the first byte of the next literal field; undefined at the end */
+function skipToLiteral(reader: BlockReader): number | undefined {
+  for (let first = reader.peek(); first !== undefined; first = reader.peek()) {
+    if (isIndexedField(first)) reader.integer(7);
+    else if (isTableSizeUpdate(first)) reader.integer(5);
+    else return first;
+  }
+  return undefined;
+}
+
+/** RFC 7541 6.1 */
+const isIndexedField = (first: number): boolean => (first & 0x80) !== 0;
+/** RFC 7541 6.3 */
+const isTableSizeUpdate = (first: number): boolean => (first & 0xe0) === 0x20;
 
 function isInvalid(block: Buffer, { content, to, isCoded }: StringSpan): boolean {
   const text = block.subarray(content, to);

@@ -41,26 +41,34 @@ export function jsonToProto(type: protobuf.Type, json: unknown): Buffer | { read
 type JsonObject = Readonly<Record<string, unknown>>;
 
 function messageFrom(type: protobuf.Type, json: unknown, path: readonly string[], report: Report): JsonObject {
-  const message: Record<string, unknown> = {};
   if (!isObject(json)) report(path, `expected an object, got ${kindOf(json)}`);
   else if (path.length > depthMax) report([], `nested more than ${depthMax} levels deep`);
-  else {
-    /** The names that were already used, by field or oneof. */
-    const taken = new Map<string, string>();
-    for (const [name, value] of Object.entries(json)) {
-      const field = type.fieldsArray.find((each) => each.name === name || each.jsonName === name);
-      if (field === undefined || value === null) continue;
-      const fieldPath = [...path, name];
-      const slot = field.partOf?.name ?? field.name;
-      const other = taken.get(slot);
-      taken.set(slot, name);
-      if (other !== undefined) report(fieldPath, `only one of ${other} and ${name} may be set`);
-      else if (!field.repeated) message[field.name] = valueFrom(field, value, fieldPath, report);
-      else if (!Array.isArray(value)) report(fieldPath, `expected a list, got ${kindOf(value)}`);
-      else message[field.name] = value.map((each, at) => valueFrom(field, each, [...fieldPath, String(at)], report));
-    }
+  else return fieldsFrom(type, json, path, report);
+  return {};
+}
+
+function fieldsFrom(type: protobuf.Type, json: JsonObject, path: readonly string[], report: Report): JsonObject {
+  const message: Record<string, unknown> = {};
+  /** The names that were already used, by field or oneof. */
+  const taken = new Map<string, string>();
+  for (const [name, value] of Object.entries(json)) {
+    const field = type.fieldsArray.find((each) => each.name === name || each.jsonName === name);
+    if (field === undefined || value === null) continue;
+    const fieldPath = [...path, name];
+    const slot = field.partOf?.name ?? field.name;
+    const other = taken.get(slot);
+    taken.set(slot, name);
+    if (other !== undefined) report(fieldPath, `only one of ${other} and ${name} may be set`);
+    else if (field.repeated) message[field.name] = listFrom(field, value, fieldPath, report);
+    else message[field.name] = valueFrom(field, value, fieldPath, report);
   }
   return message;
+}
+
+function listFrom(field: protobuf.Field, json: unknown, path: readonly string[], report: Report): unknown[] {
+  if (Array.isArray(json)) return json.map((each, at) => valueFrom(field, each, [...path, String(at)], report));
+  report(path, `expected a list, got ${kindOf(json)}`);
+  return [];
 }
 
 function valueFrom(field: protobuf.Field, json: unknown, path: readonly string[], report: Report): unknown {
@@ -116,10 +124,12 @@ const isWide = (value: unknown): value is JsonBigInteger =>
   typeof value === 'object' && value !== null && Object.keys(value).join() === 'wide';
 
 /** Describes the type only, because the value may be a password. */
-const kindOf = (value: unknown): string =>
-  value === null ? 'null' : Array.isArray(value) ? 'a list' : isWide(value) ? 'a number' : named(typeof value);
-
-const named = (type: string): string => (type === 'object' ? 'an object' : `a ${type}`);
+function kindOf(value: unknown): string {
+  if (value === null) return 'null';
+  if (Array.isArray(value)) return 'a list';
+  if (isWide(value)) return 'a number';
+  return typeof value === 'object' ? 'an object' : `a ${typeof value}`;
+}
 
 /**
  * Returns a value for JSON.stringify, as etcd's gateway does: names and order as in the .proto files; fields with default
