@@ -9,10 +9,11 @@ import { readPlan } from '../cli/commands/plan-file.js';
 import { passphraseVariable } from '../cli/given-secrets.js';
 import type { Fact } from '../cli/layout.js';
 import { confirm, prompter } from '../cli/prompts/ask.js';
-import { gatherMachineFacts } from '../cli/prompts/machine-facts.js';
+import { gatherMachineFacts, type SetupChecks } from '../cli/prompts/machine-facts.js';
 import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
 import {
   type Answer,
+  type Answers,
   backAnswer,
   createChoiceQuestion,
   type Prompter,
@@ -38,6 +39,7 @@ import { Interview, type InterviewState } from './questions/interview.js';
 import { firstUserTask, otherSetups } from './questions/other-setups.js';
 import { serverFacts } from './questions/server-questions.js';
 import { summarizePlan } from './questions/summary.js';
+import type { MenuTask } from './questions/task.js';
 import { nextUserId } from './questions/user-questions.js';
 import { attempt, runUntilDone } from './run-task.js';
 
@@ -153,6 +155,14 @@ function validityFacts({ plan, ca }: Setup, now: Date): readonly Fact[] {
   return [['Validity', `until ${day} for members and the application; people: a year`]];
 }
 
+interface Conversation {
+  readonly context: Context;
+  readonly given: Options<'init'>;
+  readonly asks: boolean;
+  readonly checks: SetupChecks;
+  readonly interview: Interview;
+}
+
 /**
  * @param asks false to accept all defaults
  * @returns an exit code if the user wanted no new cluster, and another command has run instead
@@ -163,7 +173,19 @@ export async function interviewForSetup(
   given: Options<'init'>,
   asks: boolean,
 ): Promise<Setup | ExitCode> {
-  const { terminal, dir, now } = context;
+  const conversation = await createConversation(context, given, asks);
+  if (asks) explainKeys(context);
+  for (;;) {
+    const state = await conversation.interview.finish();
+    const other = otherSetups.find(({ id }) => id === state.answers.run);
+    const outcome = await (other === undefined
+      ? proposeSetup(conversation, state)
+      : runOtherSetup(conversation, other));
+    if (outcome !== undefined) return outcome;
+  }
+}
+
+async function createConversation(context: Context, given: Options<'init'>, asks: boolean): Promise<Conversation> {
   const checks = createSetupChecks(context);
   const hasPassphrase = given.caPassphraseFd !== undefined || Boolean(context.environment[passphraseVariable]);
   const interview = new Interview(
@@ -176,41 +198,65 @@ export async function interviewForSetup(
     },
     { ...answersFromOptions(given), ...(hasPassphrase && { encryptCa: true }) },
   );
-  if (asks)
-    terminal.say(
-      `Enter accepts the default, ${terminal.plain ? '<' : 'Esc'} goes back, Ctrl-C quits.\nNothing is changed before you confirm.`,
-    );
-  for (;;) {
-    const state = await interview.finish();
-    const { answers } = state;
-    const other = otherSetups.find(({ id }) => id === answers.run);
-    if (other !== undefined) {
-      const code = await runUntilDone(context, other);
-      if (code !== backAnswer) return other.id === 'adopt' ? continueAfterAdoption(context, code) : code;
-      interview.reopen('run');
-      continue;
-    }
-    const { plan, warnings } = planFromAnswers(answers, await serverFacts(answers, checks));
-    const wereServersChecked = answers[uncheckedId(answers)] === undefined;
-    const setup: Setup = {
-      plan,
-      passwords: chosenPasswords(answers),
-      release: releaseFromAnswers(answers),
-      encryptsCa: answers.encryptCa === true,
-      starts: runsLocally(plan) || (canDeployOverSsh(plan) && wereServersChecked),
-      ca: await chosenCa(answers, checks),
-    };
-    for (const option of ['etcd', 'node'] as const)
-      if (given[option] !== undefined && answers[option] === undefined && runsLocally(plan))
-        terminal.warn(`--${option} has no effect: members on this machine use the programs that it has`);
-    const imageWarning = answers.engine === 'included' ? await imageObstacle(answers, checks) : undefined;
-    if (imageWarning !== undefined) terminal.warn(imageWarning);
-    if (given.dryRun === true) return setup;
-    terminal.facts([...summarizePlan(plan), ...validityFacts(setup, now()), ...caFacts(setup), ['Folder', dir]]);
-    for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
-    const decision = asks ? await review(interview, state, setup) : setup;
-    if (decision !== undefined) return decision;
+  return { context, given, asks, checks, interview };
+}
+
+function explainKeys({ terminal }: Context): void {
+  const back = terminal.plain ? '<' : 'Esc';
+  terminal.say(`Enter accepts the default, ${back} goes back, Ctrl-C quits.\nNothing is changed before you confirm.`);
+}
+
+/** @returns undefined if the user went back to the interview */
+async function runOtherSetup({ context, interview }: Conversation, task: MenuTask): Promise<ExitCode | undefined> {
+  const code = await runUntilDone(context, task);
+  if (code === backAnswer) {
+    interview.reopen('run');
+    return undefined;
   }
+  return task.id === 'adopt' ? continueAfterAdoption(context, code) : code;
+}
+
+/** Shows the setup that the answers describe. @returns undefined if the user wants to change it */
+async function proposeSetup(conversation: Conversation, state: InterviewState): Promise<Setup | undefined> {
+  const { context, given, asks, checks, interview } = conversation;
+  const { answers } = state;
+  const { plan, warnings } = planFromAnswers(answers, await serverFacts(answers, checks));
+  const setup = await setupFromAnswers(plan, answers, checks);
+  warnOfUnusedPrograms(conversation, plan, answers);
+  await warnOfImageObstacle(conversation, answers);
+  if (given.dryRun === true) return setup;
+  showSummary(context, setup, warnings);
+  return asks ? review(interview, state, setup) : setup;
+}
+
+async function setupFromAnswers(plan: Plan, answers: Answers, checks: SetupChecks): Promise<Setup> {
+  const wereServersChecked = answers[uncheckedId(answers)] === undefined;
+  return {
+    plan,
+    passwords: chosenPasswords(answers),
+    release: releaseFromAnswers(answers),
+    encryptsCa: answers.encryptCa === true,
+    starts: runsLocally(plan) || (canDeployOverSsh(plan) && wereServersChecked),
+    ca: await chosenCa(answers, checks),
+  };
+}
+
+function warnOfUnusedPrograms({ context, given }: Conversation, plan: Plan, answers: Answers): void {
+  if (!runsLocally(plan)) return;
+  for (const option of ['etcd', 'node'] as const)
+    if (given[option] !== undefined && answers[option] === undefined)
+      context.terminal.warn(`--${option} has no effect: members on this machine use the programs that it has`);
+}
+
+async function warnOfImageObstacle({ context, checks }: Conversation, answers: Answers): Promise<void> {
+  if (answers.engine !== 'included') return;
+  const obstacle = await imageObstacle(answers, checks);
+  if (obstacle !== undefined) context.terminal.warn(obstacle);
+}
+
+function showSummary({ terminal, dir, now }: Context, setup: Setup, warnings: readonly Finding[]): void {
+  terminal.facts([...summarizePlan(setup.plan), ...validityFacts(setup, now()), ...caFacts(setup), ['Folder', dir]]);
+  for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
 }
 
 /** @returns undefined if the interview goes on */

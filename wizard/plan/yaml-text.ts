@@ -33,20 +33,23 @@ function tooDeepAt(text: string): number {
   return text.search(new RegExp(`(?:[-?:] ){${depthMax}}`));
 }
 
-/** The number of values after expanding aliases; infinite for an alias within its own anchor. */
-function valuesOf({ contents }: Document): number {
-  const anchored = new Map<string, number>();
-  const count = (node: unknown): number => {
-    if (isAlias(node)) return anchored.get(node.source) ?? 0;
-    const anchor = isNode(node) && 'anchor' in node ? node.anchor : undefined;
-    if (anchor !== undefined) anchored.set(anchor, Number.POSITIVE_INFINITY);
-    let values = 1;
-    if (isMap(node)) for (const { key, value } of node.items) values += count(key) + count(value);
-    else if (isSeq(node)) for (const item of node.items) values += count(item);
-    if (anchor !== undefined) anchored.set(anchor, values);
-    return values;
-  };
-  return count(contents);
+/**
+ * The number of values after expanding aliases; infinite for an alias within its own anchor.
+ * @param anchored that number for each anchor so far
+ */
+function countValues(node: unknown, anchored = new Map<string, number>()): number {
+  if (isAlias(node)) return anchored.get(node.source) ?? 0;
+  const anchor = isNode(node) && 'anchor' in node ? node.anchor : undefined;
+  if (anchor !== undefined) anchored.set(anchor, Number.POSITIVE_INFINITY);
+  let values = 1;
+  for (const child of childrenOf(node)) values += countValues(child, anchored);
+  if (anchor !== undefined) anchored.set(anchor, values);
+  return values;
+}
+
+function childrenOf(node: unknown): readonly unknown[] {
+  if (isMap(node)) return node.items.flatMap(({ key, value }) => [key, value]);
+  return isSeq(node) ? node.items : [];
 }
 
 /** Damage caused by editors and web pages, which the parser reports with misleading errors. */
@@ -84,7 +87,7 @@ function read(text: string): ParsedYaml {
 }
 
 function withValue(parsed: Parsed): ParsedYaml {
-  if (valuesOf(parsed.document) > valuesMax)
+  if (countValues(parsed.document.contents) > valuesMax)
     return broken(parsed, `its aliases expand to more than ${valuesMax} values`);
   try {
     return { ...parsed, errors: [], value: parsed.document.toJS({ maxAliasCount: -1 }) };

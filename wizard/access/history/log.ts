@@ -62,6 +62,8 @@ interface Draft {
   revokedAt?: string;
 }
 
+const newDraft = (): Draft => ({ claim: undefined, mergedClaim: undefined, open: [], ended: new Map() });
+
 const revokingKinds: readonly string[] = ['certificate-revoked', 'device-revoked', 'removed'];
 
 function roleAfter(before: LoggedRole | undefined, { ranges = [], at }: AccessEvent): LoggedRole {
@@ -71,45 +73,49 @@ function roleAfter(before: LoggedRole | undefined, { ranges = [], at }: AccessEv
 }
 
 function summarize(history: AccessHistory): AccessLog {
-  const [users, removedRoles] = [new Map<string, Draft>(), new Set<string>()];
+  const users = new Map<string, Draft>();
   const roles = new Map<string, LoggedRole>();
+  const removedRoles = new Set<string>();
   for (const event of history) {
     const { kind, role = '' } = event;
-    if (kind === 'role-changed') {
-      roles.set(role, roleAfter(roles.get(role), event));
-      continue;
-    }
-    if (kind === 'role-removed') {
-      removedRoles.add(role);
-      continue;
-    }
+    if (kind === 'role-changed') roles.set(role, roleAfter(roles.get(role), event));
+    else if (kind === 'role-removed') removedRoles.add(role);
+    else noteUserEvent(users, event);
     if (kind === 'granted') removedRoles.delete(role);
-    const user: Draft = users.get(event.user) ?? {
-      claim: undefined,
-      mergedClaim: undefined,
-      open: [],
-      ended: new Map(),
-    };
-    const claim = claimAfter(user.claim, event);
-    if (claim?.owner !== 'plan') user.mergedClaim = undefined;
-    else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
-    user.claim = claim;
-    if (revokingKinds.includes(kind)) user.revokedAt = event.at;
-    users.set(event.user, user);
   }
   const grants = grantsFromHistory(history);
+  noteGrants(users, grants);
+  noteLastLosses(users, grants);
+  return { users, roles, removedRoles };
+}
+
+function noteUserEvent(users: Map<string, Draft>, event: AccessEvent): void {
+  const user = users.get(event.user) ?? newDraft();
+  const claim = claimAfter(user.claim, event);
+  if (claim?.owner !== 'plan') user.mergedClaim = undefined;
+  else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
+  user.claim = claim;
+  if (revokingKinds.includes(event.kind)) user.revokedAt = event.at;
+  users.set(event.user, user);
+}
+
+/** The last grant of a role decides whether it has ended. */
+function noteGrants(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
   for (const grant of grants) {
     const user = users.get(grant.user);
     user?.ended.delete(grant.role);
     if (grant.to === undefined) user?.open.push(grant);
     else user?.ended.set(grant.role, grant.source);
   }
+}
+
+/** Needs the ended roles from `noteGrants`. */
+function noteLastLosses(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
   for (const grant of grants) {
     const { user: name, role, to = '' } = grant;
     const user = users.get(name);
     if (user?.ended.has(role) && to > (user.lastLost?.to ?? '')) user.lastLost = grant;
   }
-  return { users, roles, removedRoles };
 }
 
 const summaries = new WeakMap<AccessHistory, AccessLog>();

@@ -21,62 +21,89 @@ type Members = readonly MemberState[];
 
 const serves = ({ serving }: LiveCluster, { name }: MemberState): boolean => namesOf(serving).includes(name);
 
-export function planWithQuorum(situation: Situation, cluster: LiveCluster): Decision {
-  const { members, named, onlyNamed } = situation;
-  const entry = (member: MemberState) => findListed(cluster.members, member);
-  const isMoved = (member: MemberState): boolean => entry(member)?.peerUrl !== member.peerUrl;
-  const unnamed = members.filter(({ name }) => !named.has(name));
-  const kept = unnamed.filter((member) => serves(cluster, member));
-  const voters = kept.filter((member) => entry(member)?.isLearner === false);
+const isMoved = (cluster: LiveCluster, member: MemberState): boolean =>
+  findListed(cluster.members, member)?.peerUrl !== member.peerUrl;
 
-  const stopped = unnamed.filter((member) => {
-    const { isLearner, isServing } = entry(member) ?? {};
+const isVoter = (cluster: LiveCluster, member: MemberState): boolean =>
+  findListed(cluster.members, member)?.isLearner === false;
+
+const unnamedMembers = ({ members, named }: Situation): Members => members.filter(({ name }) => !named.has(name));
+
+/** The members that serve, and that the operator has not named for replacement. */
+const keptMembers = (situation: Situation, cluster: LiveCluster): Members =>
+  unnamedMembers(situation).filter((member) => serves(cluster, member));
+
+const keptVoters = (situation: Situation, cluster: LiveCluster): Members =>
+  keptMembers(situation, cluster).filter((member) => isVoter(cluster, member));
+
+/** The first repair that applies. */
+export function planWithQuorum(situation: Situation, cluster: LiveCluster): Decision {
+  return (
+    planForStopped(situation, cluster) ??
+    planForInterrupted(situation, cluster) ??
+    planForLeaving(situation, cluster) ??
+    (situation.onlyNamed ? { kind: 'healthy' } : planForData(situation, cluster))
+  );
+}
+
+/** Starts the voters that only have to be started. */
+function planForStopped(situation: Situation, cluster: LiveCluster): Decision | undefined {
+  const stopped = unnamedMembers(situation).filter((member) => {
+    const { isLearner, isServing } = findListed(cluster.members, member) ?? {};
     return isLearner === false && !isServing && (member.state === 'present' || member.state === 'never-started');
   });
-  if (stopped.length > 0) {
-    const moved = stopped.filter(isMoved);
-    return (
-      refuseFullDisks(situation, stopped) ??
-      recovery(
-        moved.length > 0 ? 'moved' : 'stopped',
-        namesOf(moved.length > 0 ? moved : stopped),
-        startSteps(stopped, moved),
-      )
-    );
-  }
+  if (stopped.length === 0) return undefined;
+  const moved = stopped.filter((member) => isMoved(cluster, member));
+  const problem = moved.length > 0 ? 'moved' : 'stopped';
+  const subjects = moved.length > 0 ? moved : stopped;
+  return refuseFullDisks(situation, stopped) ?? recovery(problem, namesOf(subjects), startSteps(stopped, moved));
+}
 
+/** Finishes what an earlier command has begun. */
+function planForInterrupted(situation: Situation, cluster: LiveCluster): Decision | undefined {
+  const voters = keptVoters(situation, cluster);
   if (situation.mustRaiseRevision && votersOf(cluster.members).length === 1)
     return planCopy(situation, cluster, voters, 'interrupted');
-  const unfinished = [
-    ...stepsFor(kept.filter(isMoved), 'update-peer-url'),
-    ...stepsFor(cluster.hasPendingAccess && cluster.alarms.length === 0 ? voters : [], 'apply-access'),
-    ...stepsFor(
-      kept.filter((member) => !voters.includes(member)),
-      'promote',
-    ),
+  const kept = keptMembers(situation, cluster);
+  const moved = kept.filter((member) => isMoved(cluster, member));
+  const learners = kept.filter((member) => !voters.includes(member));
+  const appliesAccess = cluster.hasPendingAccess && cluster.alarms.length === 0;
+  const steps = [
+    ...stepsFor(moved, 'update-peer-url'),
+    ...stepsFor(appliesAccess ? voters : [], 'apply-access'),
+    ...stepsFor(learners, 'promote'),
   ];
-  if (unfinished.length > 0) return recovery('interrupted', [], unfinished);
+  return steps.length > 0 ? recovery('interrupted', [], steps) : undefined;
+}
 
-  const missing = unnamed.filter((member) => !kept.includes(member) && !(onlyNamed && entry(member) === undefined));
+/** Replaces the members that the operator has named, and those that do not serve. */
+function planForLeaving(situation: Situation, cluster: LiveCluster): Decision | undefined {
+  const { members, named, onlyNamed } = situation;
+  const silent = unnamedMembers(situation).filter((member) => !serves(cluster, member));
+  const missing = onlyNamed ? silent.filter((member) => findListed(cluster.members, member) !== undefined) : silent;
   const leaving = members.filter((member) => named.has(member.name) || missing.includes(member));
-  if (leaving.length === 0) return onlyNamed ? { kind: 'healthy' } : planForData(situation, cluster);
+  if (leaving.length === 0) return undefined;
   if (onlyNamed && missing.length > 0) return refusal('needs-recover', namesOf(missing));
+
   // New members may replay the log, which would give them the data of the majority again.
+  const voters = keptVoters(situation, cluster);
   const outvoted = namesOf(outvotedMembers(cluster));
-  if (voters.every(({ name }) => outvoted.includes(name)) && !onlyNamed)
+  if (!onlyNamed && voters.every(({ name }) => outvoted.includes(name)))
     return planCopy(situation, cluster, voters, 'diverged');
-  const strays = namesOf(strayEntries(cluster, members)).filter((name) => name !== '');
-  const isUnfinished = named.size === 0 && leaving.every((member) => entry(member)?.isLearner !== false);
+
+  const isUnfinished = named.size === 0 && !leaving.some((member) => isVoter(cluster, member));
+  const problem = isUnfinished ? 'interrupted' : 'minority-lost';
   return (
     refuseHiddenMajority(cluster) ??
-    (strays.length > 0 ? refusal('unplanned', strays) : undefined) ??
+    refuseUnplanned(situation, cluster) ??
     refuseToReplace(situation, cluster, leaving) ??
-    recovery(
-      isUnfinished ? 'interrupted' : 'minority-lost',
-      namesOf(leaving),
-      replaceSteps(situation, cluster, leaving),
-    )
+    recovery(problem, namesOf(leaving), replaceSteps(situation, cluster, leaving))
   );
+}
+
+function refuseUnplanned({ members }: Situation, cluster: LiveCluster): Decision | undefined {
+  const strays = namesOf(strayEntries(cluster, members)).filter((name) => name !== '');
+  return strays.length > 0 ? refusal('unplanned', strays) : undefined;
 }
 
 /** The quorum then depends on members that this machine can't see. */

@@ -10,10 +10,10 @@ import { clientUrl, type Member, peerUrl, uncertifiedAddresses } from '../../pla
 import { mapConcurrent } from '../../util/concurrent.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { replacingDataMarker, restoredFolder } from '../../workspace/layout.js';
-import type { HostState, RolloutRequest } from '../driver.js';
+import type { FileChange, HostState, RolloutRequest } from '../driver.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
-import { detectConflicts, throwConflicts } from './conflicts.js';
+import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.js';
 import { deployedReleases, hasUnrecordedRelease } from './deployed.js';
 import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
@@ -76,102 +76,145 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
 function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): Member {
   if (!runs || foreign !== undefined || runsAt === undefined) return member;
   if (runsAt.client === clientUrl(member) && runsAt.peer === peerUrl(member)) return member;
-  const [client, peer] = [new URL(runsAt.client), new URL(runsAt.peer)];
+  const client = new URL(runsAt.client);
+  const peer = new URL(runsAt.peer);
   const hosts = { host: hostOfUrl(client), peerHost: hostOfUrl(peer) };
   return { ...member, ...hosts, clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) };
 }
 
 /** @throws WizardError `stale-dir` */
 export async function inspectHosts(context: HostContext, request: RolloutRequest): Promise<Inspection> {
-  const { plan, dir, layout, signal, report } = context;
-  const { scopes, restore, isDeployment } = request;
+  const { dir, signal, report } = context;
   report.progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
   const hosts = request.members.map((member) => new Host(context, member));
   const failures = await connectAll(hosts, signal);
-  const answers = await mapConcurrent(hosts, async (host) => {
-    const facts = failures.get(host) ?? (await host.inspect().catch(asHostError));
-    if (!(facts instanceof WizardError))
-      return [{ host, facts, member: host.member, installation: facts.installation }];
-    failures.set(host, facts);
-    return [];
-  });
-  const judged = await detectConflicts(answers.flat(), context);
+  const judged = await detectConflicts(await gatherFacts(hosts, failures), context);
   throwConflicts(judged, ['stale'], context);
   // A deployment refuses them in preflight. Otherwise one host that was given to another cluster must not hold up the rest.
-  for (const { host, conflict } of isDeployment === true ? [] : judged)
-    if (conflict !== undefined)
-      failures.set(
-        host,
-        new WizardError('host-unfit', `${host.member.name}: ${conflict.what}`, { hint: conflict.hint }),
-      );
+  if (request.isDeployment !== true)
+    for (const { host, conflict } of judged) if (conflict !== undefined) failures.set(host, unfitError(host, conflict));
 
-  const releaseFor = createReleaseResolver(
+  const peers = judged.map(({ facts }) => facts);
+  const goal: Goal = {
     context,
-    judged.map(({ facts }) => facts),
-    request.release,
-  );
-  const adopted = (await adoptedMembers(dir)) ?? new Set();
-  const usesRestored = restore === true || (await pathExists(join(dir, replacingDataMarker)));
-  const compare = async ({ host, facts }: HostWithFacts): Promise<DeployTarget> => {
-    const { member } = host;
-    const files = await (request.usesPlannedFiles === true ? plannedHostFiles : hostFiles)(context, member);
-    const present = presentAddress(member, facts);
-    const isMoved = present !== member;
-    const isInstalled = facts.installation?.state === 'installed';
-    // A member that was taken over just before an interruption already has the plan's settings.
-    const isForeign =
-      adopted.has(member.name) && (facts.foreign !== undefined || facts.settings.get('ETCD_NAME') !== member.name);
-    const needsRelease =
-      scopes.has('version') || (scopes.has('membership') && (!isInstalled || facts.release === undefined));
-    const comparison = {
-      layout,
-      engine: engineFor(plan),
-      member,
-      wanted: files,
-      digests: facts.files,
-      texts: facts.texts,
-      defects: facts.defects,
-      isMoved: uncertifiedAddresses(member, present).length > 0,
-    };
-    const needsTools = files.has(layout.portalUnit) || files.has(layout.upkeepTimer);
-    const wantedTools =
-      needsRelease && needsTools
-        ? await layout.toolsRelease?.({
-            ...request.release,
-            architecture: facts.architecture,
-            signal,
-            say: report.say,
-            progress: report.progress,
-          })
-        : undefined;
-    const toolsRelease = wantedTools?.id === facts.toolsRelease ? undefined : wantedTools;
-    // The planner treats the tools release as a file that needs no restart. It is installed and removed with the units
-    // that use it.
-    const scope = needsTools && facts.toolsRelease !== undefined ? 'version' : 'settings';
-    const isChanged = needsTools ? toolsRelease?.archive !== undefined : facts.toolsRelease !== undefined;
-    const toolsChange = isChanged && ({ path: layout.toolsLink, scope, effect: 'live' } as const);
-    const state: HostState = {
-      isInstalled,
-      isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
-      hasData: facts.data.length > 0,
-      // A member that is not in DIR yet has no files to compare.
-      changes: files.size === 0 ? [] : [...fileChanges(comparison), ...(toolsChange ? [toolsChange] : [])],
-      obstacles: facts.obstacles,
-      release: facts.release,
-      pendingRestart: facts.pendingRestart,
-      isUpgrading: facts.isUpgrading,
-      isMoved,
-      isForeign,
-    };
-    const release = needsRelease ? await releaseFor(facts) : undefined;
-    const hasRestoredData = usesRestored && (await pathExists(join(dir, restoredFolder, member.name)));
-    return { host, member, facts, files, release, toolsRelease, state, present, hasRestoredData };
+    request,
+    releaseFor: createReleaseResolver(context, peers, request.release),
+    adopted: (await adoptedMembers(dir)) ?? new Set(),
+    usesRestored: request.restore === true || (await pathExists(join(dir, replacingDataMarker))),
   };
+  const usable = judged.filter(({ host }) => !failures.has(host));
+  return { targets: await mapConcurrent(usable, (each) => compareHost(each, goal)), failures };
+}
+
+/** Inspects the hosts that have not failed yet, and adds those that fail now to `failures`. */
+async function gatherFacts(
+  hosts: readonly Host[],
+  failures: Map<Host, WizardError>,
+): Promise<(HostWithFacts & InspectedHost)[]> {
+  const answers = await mapConcurrent(hosts, async (host) => {
+    const facts = failures.get(host) ?? (await host.inspect().catch(asHostError));
+    if (facts instanceof WizardError) {
+      failures.set(host, facts);
+      return [];
+    }
+    return [{ host, facts, member: host.member, installation: facts.installation }];
+  });
+  return answers.flat();
+}
+
+const unfitError = ({ member }: Host, { what, hint }: Conflict): WizardError =>
+  new WizardError('host-unfit', `${member.name}: ${what}`, { hint });
+
+/** What all hosts of an inspection are compared with. */
+interface Goal {
+  readonly context: HostContext;
+  readonly request: RolloutRequest;
+  readonly releaseFor: (facts: HostFacts) => Promise<Release | undefined>;
+  /** The names of the adopted members. */
+  readonly adopted: ReadonlySet<string>;
+  /** Whether the members' data is replaced with that of a restore. */
+  readonly usesRestored: boolean;
+}
+
+async function compareHost({ host, facts }: HostWithFacts, goal: Goal): Promise<DeployTarget> {
+  const { context, request, usesRestored } = goal;
+  const { member } = host;
+  const files = await (request.usesPlannedFiles === true ? plannedHostFiles : hostFiles)(context, member);
+  const present = presentAddress(member, facts);
+  const installsRelease = needsRelease(request, facts);
+  const toolsRelease = installsRelease && needsTools(context, files) ? await otherToolsRelease(goal, facts) : undefined;
+  const target = { host, member, facts, files, toolsRelease, present };
+  const state = stateOf(target, goal);
+  const release = installsRelease ? await goal.releaseFor(facts) : undefined;
+  const hasRestoredData = usesRestored && (await pathExists(join(context.dir, restoredFolder, member.name)));
+  return { ...target, state, release, hasRestoredData };
+}
+
+const isInstalled = ({ installation }: HostFacts): boolean => installation?.state === 'installed';
+
+function needsRelease({ scopes }: RolloutRequest, facts: HostFacts): boolean {
+  const hasRelease = isInstalled(facts) && facts.release !== undefined;
+  return scopes.has('version') || (scopes.has('membership') && !hasRelease);
+}
+
+const needsTools = ({ layout }: HostContext, files: FileContents): boolean =>
+  files.has(layout.portalUnit) || files.has(layout.upkeepTimer);
+
+/** The release of Quorate for the portal and upkeep; undefined if the host already has it. */
+async function otherToolsRelease({ context, request }: Goal, facts: HostFacts): Promise<Release | undefined> {
+  const { layout, signal, report } = context;
+  const { say, progress } = report;
+  const { architecture } = facts;
+  const wanted = await layout.toolsRelease?.({ ...request.release, architecture, signal, say, progress });
+  return wanted?.id === facts.toolsRelease ? undefined : wanted;
+}
+
+type ComparedHost = Pick<DeployTarget, 'member' | 'facts' | 'files' | 'toolsRelease' | 'present'>;
+
+function stateOf(target: ComparedHost, { context, adopted }: Goal): HostState {
+  const { member, facts, files, present } = target;
+  // A member that was taken over just before an interruption already has the plan's settings.
+  const isTakenOver = facts.foreign === undefined && facts.settings.get('ETCD_NAME') === member.name;
+  const isForeign = adopted.has(member.name) && !isTakenOver;
   return {
-    targets: await mapConcurrent(
-      judged.filter(({ host }) => !failures.has(host)),
-      compare,
-    ),
-    failures,
+    isInstalled: isInstalled(facts),
+    isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
+    hasData: facts.data.length > 0,
+    // A member that is not in DIR yet has no files to compare.
+    changes: files.size === 0 ? [] : [...changedFiles(target, context), ...changedTools(target, context)],
+    obstacles: facts.obstacles,
+    release: facts.release,
+    pendingRestart: facts.pendingRestart,
+    isUpgrading: facts.isUpgrading,
+    isMoved: present !== member,
+    isForeign,
   };
+}
+
+const changedFiles = ({ member, facts, files, present }: ComparedHost, context: HostContext): readonly FileChange[] =>
+  fileChanges({
+    layout: context.layout,
+    engine: engineFor(context.plan),
+    member,
+    wanted: files,
+    digests: facts.files,
+    texts: facts.texts,
+    defects: facts.defects,
+    isMoved: uncertifiedAddresses(member, present).length > 0,
+  });
+
+/**
+ * The planner treats the tools release as a file that needs no restart. It is installed and removed with the units that
+ * use it.
+ */
+function changedTools({ facts, files, toolsRelease }: ComparedHost, context: HostContext): readonly FileChange[] {
+  const change = (scope: FileChange['scope']): FileChange => ({
+    path: context.layout.toolsLink,
+    scope,
+    effect: 'live',
+  });
+  const hasTools = facts.toolsRelease !== undefined;
+  if (!needsTools(context, files)) return hasTools ? [change('settings')] : [];
+  if (toolsRelease?.archive === undefined) return [];
+  return [change(hasTools ? 'version' : 'settings')];
 }
