@@ -25,6 +25,25 @@ async function agreed(theirs: Watches, ours: Watches): Promise<boolean> {
   return false;
 }
 
+async function runOnBoth(
+  commands: readonly WatchCommand[],
+  sequence: Sequence,
+  watches: readonly [theirs: Watches, ours: Watches],
+): Promise<void> {
+  let mayCatchUp = false;
+  for (const command of commands) {
+    if (command.kind === 'watchCreate') {
+      mayCatchUp ||= command.startRevision !== undefined;
+      await Promise.all(sequence.sides.map(({ latest }, place) => watches[place]?.create(command, latest)));
+    } else if (command.kind === 'watchCancel') {
+      if (mayCatchUp) await delay(catchUpMs);
+      mayCatchUp = false;
+      await agreed(...watches);
+      await Promise.all(watches.map((each) => each.cancel(command)));
+    } else if (isAsked(command)) await sequence.step(command, askKeys);
+  }
+}
+
 // conformance: Watch.Watch{create_request.key create_request.range_end create_request.start_revision create_request.prev_kv create_request.filters create_request.watch_id create_request.fragment cancel_request}
 judge('etcd').test('watches at random see the same on ours and on etcd', async (t) => {
   const both = await startBoth(t);
@@ -32,21 +51,10 @@ judge('etcd').test('watches at random see the same on ours and on etcd', async (
   await checkSequences(t, watchCommand, async (commands) => {
     const sequence = new Sequence(both);
     await sequence.begin();
-    const watches = sequence.sides.map(({ server, base }) => new Watches(server, base));
-    const [theirs, ours] = watches as [Watches, Watches];
-    let mayCatchUp = false;
+    const watches = sequence.sides.map(({ server, base }) => new Watches(server, base)) as [Watches, Watches];
+    const [theirs, ours] = watches;
     try {
-      for (const command of commands.filter(withoutCompactions)) {
-        if (command.kind === 'watchCreate') {
-          mayCatchUp ||= command.startRevision !== undefined;
-          await Promise.all(sequence.sides.map(({ latest }, place) => watches[place]?.create(command, latest)));
-        } else if (command.kind === 'watchCancel') {
-          if (mayCatchUp) await delay(catchUpMs);
-          mayCatchUp = false;
-          await agreed(theirs, ours);
-          await Promise.all(watches.map((each) => each.cancel(command)));
-        } else if (isAsked(command)) await sequence.step(command, askKeys);
-      }
+      await runOnBoth(commands.filter(withoutCompactions), sequence, watches);
       await Promise.all(watches.map((each) => each.settle()));
       if (!(await agreed(theirs, ours))) throw new Error(`theirs ${seenBy(theirs)}\nours   ${seenBy(ours)}`);
     } finally {

@@ -54,6 +54,10 @@ const maxAttempts = 4;
 /** Members' data and logs change while no command runs. */
 const volatilePaths = /\/(data|run)$|-lock$/;
 
+/** The exit code is not enough if it is 2, which usage errors also have. */
+const hasSucceeded = ({ code, stderr }: Output, successCode: number): boolean =>
+  code === successCode && (successCode === 0 || !/^error: /m.test(stderr));
+
 /** The administrator: runs commands, repeats those that were interrupted, and follows their hints. */
 export class Operator {
   readonly dir: string;
@@ -144,21 +148,32 @@ export class Operator {
     for (let failures = 0; ; ) {
       const wasToBeKilled = this.killAt !== undefined;
       const output = await this.run(args, { killable: true });
-      // Usage errors also exit with 2.
-      if (output.code === successCode && (successCode === 0 || !/^error: /m.test(output.stderr))) {
-        const pending = pendingCommand(output.stderr);
-        if (pending !== undefined && pending[0] !== args[0]) await this.complete(this.#withOptions(pending));
+      if (hasSucceeded(output, successCode)) {
+        await this.#completePending(args, output);
         return output;
       }
-      const wasKilled = output.code === null && wasToBeKilled;
-      if (wasKilled) this.kills += 1;
-      const verdict = await this.#listener.failed(output);
+      const verdict = await this.#judgeFailure(output, wasToBeKilled);
       if (verdict === 'partial') return output;
-      if (wasKilled || verdict === 'repaired') continue;
+      if (verdict === 'repeat') continue;
       failures += 1;
       if (failures === maxAttempts || !(await this.#followHint(output)))
         throw new Violation('hints', `quorate ${args.join(' ')} does not succeed: ${lastLines(output)}`);
     }
+  }
+
+  /** Runs the other command that the output says is still needed, if any. */
+  async #completePending([name]: readonly string[], { stderr }: Output): Promise<void> {
+    const pending = pendingCommand(stderr);
+    if (pending !== undefined && pending[0] !== name) await this.complete(this.#withOptions(pending));
+  }
+
+  /** @returns `repeat` if the command was killed on purpose, or the cause of its failure may be gone */
+  async #judgeFailure(output: Output, wasToBeKilled: boolean): Promise<'repeat' | 'partial' | 'failed'> {
+    const wasKilled = output.code === null && wasToBeKilled;
+    if (wasKilled) this.kills += 1;
+    const verdict = await this.#listener.failed(output);
+    if (verdict === 'partial') return verdict;
+    return wasKilled || verdict === 'repaired' ? 'repeat' : 'failed';
   }
 
   /** @returns false if the hint gives nothing to do */

@@ -1,4 +1,4 @@
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { type LeaseId, leaseId } from '../../../cluster/numbers.js';
@@ -115,32 +115,40 @@ const step = fc.oneof(
   fc.tuple(fc.constant('pass' as const), fc.constant(0), fc.nat({ max: 4 })),
 );
 
+/** Operations that act on new deadlines and on a model of them, and compare the two. */
+function modelledOperations(t: ExecutionContext) {
+  const { deadlines, pass } = leading();
+  const model = new Map<number, { readonly seconds: number; left: number }>();
+  const revoke = (which: number): void => {
+    deadlines.revoked(id(which));
+    model.delete(which);
+  };
+  return {
+    revoke,
+    grant(which: number, seconds: number): void {
+      if (model.has(which)) return;
+      deadlines.granted(lease(which, seconds));
+      model.set(which, { seconds, left: seconds });
+    },
+    renew(which: number): void {
+      const known = model.get(which);
+      t.is(deadlines.renew(id(which)), known?.seconds);
+      if (known) known.left = known.seconds;
+    },
+    pass(_which: number, seconds: number): void {
+      for (const one of model.values()) one.left -= seconds;
+      const over = [...model].filter(([, { left }]) => left <= 0).map(([number]) => id(number));
+      t.deepEqual([...pass(seconds).expired].sort(), over.sort());
+      for (const one of over) revoke(Number(one));
+    },
+  };
+}
+
 test('after any operations exactly the leases past their deadline expire', (t) => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
-      const { deadlines, pass } = leading();
-      const model = new Map<number, { readonly seconds: number; left: number }>();
-      for (const [kind, which, amount] of steps) {
-        const known = model.get(which);
-        if (kind === 'grant' && known === undefined) {
-          deadlines.granted(lease(which, amount));
-          model.set(which, { seconds: amount, left: amount });
-        } else if (kind === 'renew') {
-          t.is(deadlines.renew(id(which)), known?.seconds);
-          if (known) known.left = known.seconds;
-        } else if (kind === 'revoke') {
-          deadlines.revoked(id(which));
-          model.delete(which);
-        } else if (kind === 'pass') {
-          for (const one of model.values()) one.left -= amount;
-          const over = [...model].filter(([, { left }]) => left <= 0).map(([number]) => id(number));
-          t.deepEqual([...pass(amount).expired].sort(), over.sort());
-          for (const one of over) {
-            deadlines.revoked(one);
-            model.delete(Number(one));
-          }
-        }
-      }
+      const operations = modelledOperations(t);
+      for (const [kind, which, seconds] of steps) operations[kind](which, seconds);
     }),
   );
 });

@@ -33,31 +33,44 @@ function sampleOf(line: string): Sample {
   return { name, labels: labelsOf(labels, line), value };
 }
 
+/** A family whose lines are being read. */
+interface OpenFamily {
+  readonly name: string;
+  readonly family: { type: string; readonly help: string; readonly samples: Sample[] };
+}
+
+function setType(current: OpenFamily | undefined, name: string, type: string, line: string): void {
+  if (current?.name !== name) throw new Error(`a type before its help: ${line}`);
+  current.family.type = type;
+}
+
+function addSample(current: OpenFamily | undefined, line: string): void {
+  const sample = sampleOf(line);
+  const hasSuffixes = /histogram|summary/.test(current?.family.type ?? '');
+  const familyName = hasSuffixes ? sample.name.replace(/_(bucket|sum|count)$/, '') : sample.name;
+  if (current?.name !== familyName) throw new Error(`a sample of another family: ${line}`);
+  current.family.samples.push(sample);
+}
+
+function readFamilies(lines: readonly string[]): ReadonlyMap<string, Family> {
+  const families = new Map<string, Family>();
+  let current: OpenFamily | undefined;
+  for (const line of lines) {
+    const [, keyword, name = '', rest = ''] = /^# (HELP|TYPE) (\S+) (.+)$/.exec(line) ?? [];
+    if (keyword === 'HELP') {
+      if (families.has(name)) throw new Error(`${name} comes twice`);
+      current = { name, family: { type: '', help: rest, samples: [] } };
+      families.set(name, current.family);
+    } else if (keyword === 'TYPE') setType(current, name, rest, line);
+    else addSample(current, line);
+  }
+  return families;
+}
+
 /** @throws Error for anything that is not as it should be */
 export function readExposition(text: string): ReadonlyMap<string, Family> {
   if (!text.endsWith('\n')) throw new Error('the last line has no end');
-  const families = new Map<string, { type: string; help: string; samples: Sample[] }>();
-  let current: string | undefined;
-  for (const line of text.split('\n').filter((each) => each !== '')) {
-    const [, keyword, name, rest = ''] = /^# (HELP|TYPE) (\S+) (.+)$/.exec(line) ?? [];
-    if (keyword === 'HELP' && name !== undefined) {
-      if (families.has(name)) throw new Error(`${name} comes twice`);
-      families.set(name, { type: '', help: rest, samples: [] });
-      current = name;
-    } else if (keyword === 'TYPE') {
-      const family = families.get(name ?? '');
-      if (family === undefined || name !== current) throw new Error(`a type before its help: ${line}`);
-      family.type = rest;
-    } else {
-      const sample = sampleOf(line);
-      const family = families.get(current ?? '');
-      const own = /histogram|summary/.test(family?.type ?? '')
-        ? sample.name.replace(/_(bucket|sum|count)$/, '')
-        : sample.name;
-      if (family === undefined || own !== current) throw new Error(`a sample of another family: ${line}`);
-      family.samples.push(sample);
-    }
-  }
+  const families = readFamilies(text.split('\n').filter((line) => line !== ''));
   for (const [name, { type, samples }] of families) if (type === 'histogram') checkHistogram(name, samples);
   return families;
 }

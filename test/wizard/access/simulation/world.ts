@@ -111,22 +111,24 @@ export class World implements Surroundings {
   /** Invariants 3 and 4: the store has the granted roles, and no others. @param isEnforced whether end dates were just enforced */
   checkStore(isEnforced: boolean): void {
     const { model, store } = this;
-    for (const name of new Set([...store.users.keys(), ...model.users.keys()])) {
-      if (name === 'root' || this.unsettled.has(name)) continue;
-      const [user, held] = [model.users.get(name), store.users.get(name)];
-      assert(user !== undefined, 'a removed user is in the store');
-      for (const role of held ?? []) {
-        const mayHold = isEnforced ? model.isGranted(name, role) : user.grants.has(role);
-        assert(
-          mayHold || user.direct.has(role),
-          isEnforced ? 'a role outlived its end' : 'a user holds a role without a grant',
-        );
-      }
-      for (const role of this.awaitsPortal && user.owner === 'sign-in' ? [] : model.activeRoles(name))
-        assert(held?.includes(role) || user.optional.has(role), 'a user lacks a granted role');
-    }
+    for (const name of new Set([...store.users.keys(), ...model.users.keys()]))
+      if (name !== 'root' && !this.unsettled.has(name)) this.#checkRolesOf(name, isEnforced);
     const prefixes = [...store.roles].flatMap(([role, permissions]) => permissions.map(({ key }) => `${role} ${key}`));
     assert.deepEqual(prefixes.sort(), [...model.roles].map((role) => role.join(' ')).sort(), 'the roles differ');
+  }
+
+  #checkRolesOf(name: string, isEnforced: boolean): void {
+    const { model, store } = this;
+    const user = model.users.get(name);
+    assert(user !== undefined, 'a removed user is in the store');
+    const held = store.users.get(name) ?? [];
+    for (const role of held.filter((each) => !user.direct.has(each))) {
+      if (isEnforced) assert(model.isGranted(name, role), 'a role outlived its end');
+      else assert(user.grants.has(role), 'a user holds a role without a grant');
+    }
+    if (this.awaitsPortal && user.owner === 'sign-in') return;
+    for (const role of model.activeRoles(name))
+      assert(held.includes(role) || user.optional.has(role), 'a user lacks a granted role');
   }
 
   /** The portal restores the roles of its own users without DIR, as after a restore with other tools. */

@@ -34,33 +34,32 @@ const destructiveCommand = /remove|revoke|replace|restore|rotate-ca|kv del|compa
 const destructiveWish =
   /destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|ca rotate|rotate-ca/;
 
+function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, words: readonly string[]): void {
+  const line = words.join(' ');
+  t.notThrows(() => parseOnly(words), `${typed}: ${line}`);
+  if (destructiveCommand.test(line)) t.regex(typed, destructiveWish, line);
+  if (/^(up|down)\b/.test(line)) t.is(mode, 'local', typed);
+  if (/^deploy\b/.test(line)) t.is(mode, 'deployed', typed);
+}
+
+const withoutOptions = { has: () => false, values: () => [], value: () => undefined };
+
+async function checkAllAdvice(t: ExecutionContext, mode: Mode, engine: string): Promise<void> {
+  const dir = await folderIn(t, mode, engine);
+  const cluster = await readCluster(dir);
+  t.is(cluster.mode, mode);
+  for (const [typed, advice] of adviceTable)
+    for (const operands of [[], ['m1'], ['r', 'read', '/p']]) {
+      const steps = advice({ cluster, dir, operands, apply: 'apply', ...withoutOptions });
+      t.not(steps.length, 0, typed);
+      for (const { command } of steps) if (command !== undefined) checkSuggestedCommand(t, mode, typed, command);
+    }
+}
+
 for (const mode of modes)
   test(`all advice is valid, and destructive only on request: ${mode}`, async (t) => {
-    for (const engine of mode === 'external' ? ['etcd'] : ['etcd', 'included']) {
-      const dir = await folderIn(t, mode, engine);
-      const cluster = await readCluster(dir);
-      t.is(cluster.mode, mode);
-      for (const [typed, advice] of adviceTable)
-        for (const operands of [[], ['m1'], ['r', 'read', '/p']]) {
-          const steps = advice({
-            cluster,
-            dir,
-            operands,
-            apply: 'apply',
-            has: () => false,
-            values: () => [],
-            value: () => undefined,
-          });
-          t.not(steps.length, 0, typed);
-          for (const words of steps.flatMap(({ command }) => (command === undefined ? [] : [command]))) {
-            const line = words.join(' ');
-            t.notThrows(() => parseOnly(words), `${typed}: ${line}`);
-            if (destructiveCommand.test(line)) t.regex(typed, destructiveWish, line);
-            if (/^(up|down)\b/.test(line)) t.is(mode, 'local', typed);
-            if (/^deploy\b/.test(line)) t.is(mode, 'deployed', typed);
-          }
-        }
-    }
+    const engines = mode === 'external' ? ['etcd'] : ['etcd', 'included'];
+    for (const engine of engines) await checkAllAdvice(t, mode, engine);
   });
 
 test('no advice is hidden by a command, an option or a synonym', (t) => {

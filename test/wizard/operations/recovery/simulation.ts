@@ -266,20 +266,14 @@ export class Simulation {
 
   /** @returns false if the command failed, or was killed */
   #execute(steps: readonly RecoveryStep[], { replacements }: Command, budget: { left: number }): boolean {
-    const site = this.#site;
     const kept = this.#keptBy(possibleLoss(steps));
     try {
       for (const step of steps) {
         this.seen.add(step.kind);
         this.#trace?.(`  ${step.kind} ${step.members}`);
         if (irreversible.includes(step.kind)) this.#promised = this.#promised.filter((write) => kept.includes(write));
-        if (step.kind === 'update-plan')
-          for (const name of replacements.keys())
-            if (!isReachable(site.machineOf(name))) this.#givenUp.add(site.machineOf(name));
-        for (const _ of site.perform(step, replacements)) {
-          this.#checkOneCluster();
-          if (budget.left-- <= 0) return false;
-        }
+        if (step.kind === 'update-plan') this.#giveUpUnreachable(replacements);
+        if (!this.#perform(step, replacements, budget)) return false;
       }
       return true;
     } catch (error) {
@@ -287,6 +281,22 @@ export class Simulation {
       this.#trace?.(`  failed: ${error.message}`);
       return false;
     }
+  }
+
+  #giveUpUnreachable(replacements: Replacements): void {
+    for (const name of replacements.keys()) {
+      const machine = this.#site.machineOf(name);
+      if (!isReachable(machine)) this.#givenUp.add(machine);
+    }
+  }
+
+  /** Checks the site after each effect of the step. @returns false if the command was killed */
+  #perform(step: RecoveryStep, replacements: Replacements, budget: { left: number }): boolean {
+    for (const _ of this.#site.perform(step, replacements)) {
+      this.#checkOneCluster();
+      if (budget.left-- <= 0) return false;
+    }
+    return true;
   }
 
   #checkHealthy(): 'healthy' {
