@@ -75,13 +75,36 @@ earlier=
 if [ -f "$folder/$name.key" ] && ! cmp -s "$folder/$name.key" "$work/key"; then
   earlier=$(openssl pkey -in "$folder/$name.key" -pubout -outform DER | openssl dgst -sha256 | sed 's/.* //' | cut -c1-20)
 fi
+example=$(cat "$kit/.example")
 mv -f "$kit"/* "$folder"
 rm -r "$work"
 if [ -n "$earlier" ]; then
   echo "warning: copies of the earlier kit keep working and renewing, unless its device is revoked" >&2
   echo "hint: ask an administrator to run: quorate device revoke $earlier" >&2
 fi
-echo "your key and certificate are in $PWD/$folder; to use $cluster as $name:"
-echo "  cd $folder && . ./$name.env"
-[ ! -e "$folder/renew.sh" ] || echo "  sh renew.sh --daily    # renews the certificate automatically; without this it expires within days"
-echo "$folder/README.md says how to test it, where to get etcdctl, and what a service needs"
+echo "your key and certificate are in $PWD/$folder"
+cd "./$folder"
+# A failure is only a warning: the kit is complete, and may be meant for another network.
+try_kit() {
+  if ! command -v etcdctl >/dev/null; then echo "not tested, because etcdctl is not installed" >&2; return; fi
+  echo "\$ $example"
+  if sh -c ". \"./\$1.env\" && $example" sh "$name" </dev/null; then echo "connected to $cluster as $name"
+  else echo "warning: the kit is saved, but it could not connect to $cluster" >&2
+  fi
+}
+wants_renewal() {
+  printf 'The certificate expires within days. Renew it automatically? [Y/n] ' >/dev/tty
+  read -r answer </dev/tty || return 1
+  case $answer in '' | [Yy]*) ;; *) return 1 ;; esac
+}
+[ -z "$typed" ] || try_kit
+if [ -e renew.sh ]; then
+  if [ -n "$typed" ] && wants_renewal; then
+    sh renew.sh --daily </dev/null || echo "warning: until that is fixed, renew it by hand: sh $quoted/renew.sh" >&2
+  else
+    echo "to renew it automatically, without which it expires within days: sh $quoted/renew.sh --daily"
+  fi
+fi
+echo "README.md in that folder says where to get etcdctl, and what a service needs"
+echo "to use $cluster as $name:"
+echo "  cd $quoted && . ./$name.env"

@@ -294,6 +294,15 @@ function portalAlerts(monitored: MonitoredCluster): readonly Alert[] {
       summary: "the portal does not respond at {{ $labels.instance }}: its users can't renew their certificates",
       runbook: plain(monitored.portal.start),
     },
+    {
+      name: 'AccessRequestsWaiting',
+      severity: 'warning',
+      lasts: '1h',
+      when: `quorate_portal_waiting_requests${labelSelector({ job: portalJobName(monitored) })} > 0`,
+      summary: '{{ $value }} requests for access wait for an administrator',
+      runbook:
+        'on the machine with DIR: quorate user list; then quorate user approve NAME, or quorate user reject NAME',
+    },
   ];
 }
 

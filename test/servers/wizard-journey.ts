@@ -68,7 +68,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await choose(shell, 'Role of ann', 'app-writer');
   await shell.reply(/on\s+m1\?\s+\(Y\/n\)/, '');
   const invitation = await shell.ends();
-  const [, link, code = ''] = /(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(invitation) ?? [];
+  const [, link, code = ''] = /with it\.\s+(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(invitation) ?? [];
 
   await laptop.run('useradd -m ann && cp -r /root/.ssh /home/ann/ && chown -R ann: /home/ann');
   const colleague = openShell(t, booted, laptop, 'ann');

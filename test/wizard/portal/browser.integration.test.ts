@@ -47,7 +47,9 @@ for (const engine of ['included', 'etcd'] as const) {
       const invitation = await portal.invite('ann');
       const page = await enter(await browserWindow(t), invitation);
       t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
+      t.regex((await page.textContent('[data-by]')) ?? '', /^\S+ has invited you/);
       const lines = await download(page, portal);
+      t.notRegex(lines, /\n/);
       const folder = pageKitFolder(portal, lines);
       await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
       const { stdout, stderr } = await runPageLines(portal, lines);
@@ -91,11 +93,12 @@ const ways: Readonly<Record<string, Install>> = {
     const [, lines = ''] = /next:\s+(.*\n.*)/.exec(await pane.shows(/ended with 0/)) ?? [];
     return (await shell(lines)).stdout;
   },
-  async curl(_t, { home }, { terminal, code }) {
+  async curl(t, { home }, { terminal, code, name }) {
     const environment = { HOME: home, LINE: terminal };
-    const { stdout } = await shell(`cd && echo ${code} | script -qec "$LINE" /dev/null`, environment);
-    const [line] = /cd \S+ && \. \S+/.exec(stdout) ?? [];
-    return (await shell(`cd && ${line} && etcdctl get --prefix /app/`, environment)).stdout;
+    const { stdout } = await shell(`cd && printf '${code}\\nn\\n' | script -qec "$LINE" /dev/null`, environment);
+    t.regex(stdout, new RegExp(`^/app/\\w+\\s+connected to demo as ${name}\\s.*Renew it automatically`, 'ms'));
+    const [line] = /cd .+ && \. \S+/.exec(stdout) ?? [];
+    return (await shell(`${line} && etcdctl get --prefix /app/`, environment)).stdout;
   },
 };
 
@@ -137,8 +140,11 @@ judge('chromium', 'pwsh', 'etcdctl').serial(
     const { second: portal } = await twoPortals(t);
     const page = await enter(await browserWindow(t), await portal.invite('win'));
     const folder = pageKitFolder(portal, await download(page, portal));
-    // The last line needs the Task Scheduler.
-    const lines = (await page.textContent('[data-lines=powershell]'))?.replace(/\n.* -Daily$/, '');
+    // The script's last line needs the Task Scheduler.
+    const lines = (await page.textContent('[data-lines=powershell]'))?.replace(
+      '.setup.ps1 -Raw |',
+      ".setup.ps1 -Raw | % { $$_ -replace '.* -Daily' } |",
+    );
     const LINES = `${lines}\ncd /; . ${folder}/win.ps1; etcdctl get /app/second\n${lines}`;
     const { stdout, stderr } = await shell('pwsh -NoProfile -Command "$LINES"', { HOME: portal.home, LINES });
     t.is(stdout, '/app/second\n\nconnected to demo as win\n/app/second\n1\n', stderr);

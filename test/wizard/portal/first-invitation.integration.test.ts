@@ -48,7 +48,7 @@ judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
     await pane.shows(/Start it on this machine\?/);
     pane.press('Enter');
     const [, link = '', CODE] =
-      /(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(await pane.shows(/ended with 0/)) ?? [];
+      /with it\.\s+(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(await pane.shows(/ended with 0/)) ?? [];
     const kit = cluster.at('../ann');
     const page = execFileSync('curl', ['-sk', link], { encoding: 'utf8' });
     t.true(page.includes(`quorate join '${link}'`) && page.includes('/script | sh'), page);

@@ -110,7 +110,7 @@ export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(jo
 
 /** The folder that the lines of the last page install the kit in. */
 export const pageKitFolder = ({ home }: TestPortal, lines: string): string =>
-  join(home, /cd ~\/(\S+)/.exec(lines)?.[1] ?? '');
+  join(home, /\. ~\/(\S+)\/\.setup\.sh$/.exec(lines)?.[1] ?? '');
 
 /** Like a browser, never overwrites an earlier download. */
 export async function saveDownload({ home }: TestPortal, download: Download): Promise<void> {
@@ -118,14 +118,14 @@ export async function saveDownload({ home }: TestPortal, download: Download): Pr
   await download.saveAs(existsSync(path) ? path.replace(/\.zip$/, ' (1).zip') : path);
 }
 
-/** Runs the lines that the last page shows, but renews only once: test/servers/scheduled-jobs.long.test.ts installs the timer. */
+/** Runs the line that the last page shows, but renews only once: test/servers/scheduled-jobs.long.test.ts installs the timer. */
 export function runPageLines(
   { home }: TestPortal,
   lines: string,
   environment: NodeJS.ProcessEnv = {},
 ): Promise<ShellResult> {
-  assert.match(lines, /\nsh \S+\/renew\.sh --daily$/);
-  return shell(lines.replace(/ --daily$/, ''), { HOME: home, ...environment });
+  const once = lines.replace(/\. (\S+)$/, "grep -q 'renew.sh --daily' $1 && sed -i 's/ --daily//' $1 && . $1");
+  return shell(once, { HOME: home, ...environment });
 }
 
 /** Runs a command that has to succeed with `--json`. */

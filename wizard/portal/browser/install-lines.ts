@@ -10,29 +10,32 @@ export interface Download {
   readonly example: string;
 }
 
+/** The line that the page shows, for each shell. */
+export const installLines = ({ folder, zip }: Download): Record<'sh' | 'powershell', string> => ({
+  sh: `unzip -oq ~/Downloads/${zip} -d ~ && . ~/${folder}/.setup.sh`,
+  powershell: `Expand-Archive ~\\Downloads\\${zip} ~ -Force -ErrorAction Stop; Get-Content ~\\${folder}\\.setup.ps1 -Raw | Invoke-Expression`,
+});
+
 /**
- * The test runs only after the kit was loaded, because the shell may have another cluster's settings.
- * Renewal is set up even if etcdctl is missing.
+ * The files that those lines run. The test runs only after the kit was loaded, because the shell may have another
+ * cluster's settings. Renewal is set up even if etcdctl is missing.
  */
-export function installLines({ cluster, name, folder, zip, example }: Download): Record<'sh' | 'powershell', string> {
+export function setupScripts({ cluster, name, folder, zip, example }: Download): Record<string, string> {
   const success = `'connected to ${cluster} as ${name}'`;
+  const purpose = '# Deletes the download, loads and tests this kit, and sets up its renewal.';
   return {
-    sh: [
-      `unzip -oq ~/Downloads/${zip} -d ~ &&`,
-      `  rm ~/Downloads/${zip} &&`,
-      `  cd ~/${folder} && . ./${name}.env &&`,
-      `  ${example} &&`,
-      `  echo ${success}`,
-      `sh ~/${folder}/renew.sh --daily`,
-    ].join('\n'),
-    powershell: [
-      "& { $ErrorActionPreference = 'Stop'",
-      `  Expand-Archive ~\\Downloads\\${zip} ~ -Force -ErrorAction Stop`,
-      `  Remove-Item ~\\Downloads\\${zip}`,
-      `  cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`,
-      `  ${example}`,
-      `  if ($?) { ${success} } }`,
-      `powershell -ExecutionPolicy Bypass -File "$HOME\\${folder}\\renew-kit.ps1" -Daily`,
-    ].join('\n'),
+    '.setup.sh': `${purpose}
+rm -f ~/Downloads/${zip}
+cd ~/${folder} && . ./${name}.env && ${example} && echo ${success}
+sh ~/${folder}/renew.sh --daily
+`,
+    '.setup.ps1': `${purpose}
+& { $ErrorActionPreference = 'Stop'
+  Remove-Item ~\\Downloads\\${zip}
+  cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression
+  ${example}
+  if ($?) { ${success} } }
+powershell -ExecutionPolicy Bypass -File "$HOME\\${folder}\\renew-kit.ps1" -Daily
+`,
   };
 }

@@ -6,6 +6,7 @@ import { PortalRejectionError, post, requireElement, setElementText, setListItem
 interface Offer {
   readonly ticket: string;
   readonly name: string;
+  readonly by?: string;
   readonly access: readonly string[];
   readonly lastRequest?: string;
   readonly days: number;
@@ -108,6 +109,7 @@ async function enterCode(): Promise<void> {
   const offer = await post<Offer>(`${base}/join/${id}/code`, { code: requireElement<HTMLInputElement>('#code').value });
   if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');
   setElementText('[data-name]', offer.name);
+  setElementText('[data-by]', offer.by === undefined ? '' : `${offer.by} has invited you. You may:`);
   setElementText('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
   setListItems('[data-access]', offer.access);
   setElementText('[data-last-request]', offer.lastRequest?.replace(/^y/, 'Y') ?? '');

@@ -2,7 +2,7 @@
 
 import { strToU8, zipSync } from 'fflate';
 import { addKitLookup } from '../../artifacts/kit-location.js';
-import { installLines } from './install-lines.js';
+import { installLines, setupScripts } from './install-lines.js';
 import { requireElement, setElementText, setListItems } from './page.js';
 
 /** In PEM. */
@@ -56,7 +56,13 @@ export function presentKit(
     .toLowerCase();
   const zip = `${folder}-${keyId}.zip`;
   const settings = addKitLookup(files[`${name}.env`] ?? '');
-  const all = Object.entries({ ...files, [`${name}.env`]: settings, [`${name}.key`]: privateKey });
+  const download = { cluster, name, folder, zip, example };
+  const all = Object.entries({
+    ...files,
+    ...setupScripts(download),
+    [`${name}.env`]: settings,
+    [`${name}.key`]: privateKey,
+  });
   // Unix, with modes: only their user can read the files.
   const options = { os: 3, attrs: 0o100600 << 16 };
   const zipped = zipSync(
@@ -66,9 +72,9 @@ export function presentKit(
   link.download = zip;
   link.textContent = link.download;
   link.href = URL.createObjectURL(new Blob([zipped as Uint8Array<ArrayBuffer>], { type: 'application/zip' }));
-  for (const [shell, lines] of Object.entries(installLines({ cluster, name, folder, zip, example })))
-    setElementText(`[data-lines=${shell}]`, lines);
+  for (const [shell, lines] of Object.entries(installLines(download))) setElementText(`[data-lines=${shell}]`, lines);
   setElementText('[data-load]', `source ~/${folder}/${name}.env`);
+  setElementText('[data-load-powershell]', `cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`);
   setListItems('[data-granted]', access);
   requireElement<HTMLDetailsElement>(navigator.userAgent.includes('Windows') ? '#powershell' : '#sh').open = true;
   return link;

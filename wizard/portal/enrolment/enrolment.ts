@@ -19,6 +19,8 @@ export interface EnrolmentOffer {
   readonly ticket: string;
   readonly name: string;
   readonly cluster: string;
+  /** The administrator who has invited the user. */
+  readonly by?: string | undefined;
   readonly access: readonly string[];
   /** The state of the user's last request for another role. */
   readonly lastRequest?: string | undefined;
@@ -117,7 +119,7 @@ export class Enrolment {
     const context = this.#context;
     const ticket = newTicket();
     const { store, records } = await context.connection();
-    const { name, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
+    const { name, by, method, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
     const permissions = await this.turns.take(async () => {
       await records.change(id, async (known) => ({
         next: { ...requireInvitation(known), ticket: hashTicket(ticket), tries: 0 },
@@ -133,6 +135,7 @@ export class Enrolment {
       ticket,
       name,
       cluster,
+      by: method === undefined ? by : undefined,
       access,
       lastRequest: await describeLastRequest(context, name),
       days,

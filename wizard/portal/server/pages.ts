@@ -59,7 +59,7 @@ const installSection = ({
 <h2 tabindex="-1">You have access</h2>
 <ul data-granted></ul>
 <p>Your kit <a data-file></a> was downloaded. Anyone who has it can sign in as you.</p>
-<p>Copy these lines into a terminal. They move the kit to your home folder, test it with <code>etcdctl</code>, and set up automatic renewal.</p>
+<p>Paste this line into a terminal. It moves the kit to your home folder, tests it with <code>etcdctl</code>, and sets up automatic renewal.</p>
 <details id="sh"><summary>Linux and macOS</summary>
 <pre data-lines="sh"></pre>
 <button type="button" class="small" data-copy="sh">Copy</button>
@@ -67,7 +67,7 @@ const installSection = ({
 <details id="powershell"><summary>Windows, in PowerShell</summary>
 <pre data-lines="powershell"></pre>
 <button type="button" class="small" data-copy="powershell">Copy</button>
-<p class="quiet">In each new terminal, repeat the line that begins with <code>cd</code>.</p></details>
+<p class="quiet">In each new terminal: <code data-load-powershell></code></p></details>
 <details><summary>If you don't have etcdctl</summary>
 <ul><li>Debian and Ubuntu: <code>${etcdctlSources.debian}</code></li>
 <li>macOS: <code>${etcdctlSources.macos}</code></li>
@@ -93,9 +93,13 @@ const terminalWays = (
   { contact }: PortalFiles,
   id: string,
 ): Markup => html`<details><summary>Use a terminal instead</summary>
-<pre>quorate join '${portalLink(contact, `/join/${id}`)}'</pre>
-<p>Without Quorate:</p>
-<pre>${joinCommandLine(contact, id)}</pre></details>`;
+<pre>${joinCommandLine(contact, id)}</pre>
+<p>With Quorate:</p>
+<pre>quorate join '${portalLink(contact, `/join/${id}`)}'</pre></details>`;
+
+/** Anyone may open the page, so names are shown only after the code. */
+const invitationSentence = ({ settings }: PortalFiles): Markup =>
+  html`<p>An administrator invites you to use the etcd cluster <strong>${settings.cluster}</strong>. After the code, you see who it is and what you may do, before anything is created.</p>`;
 
 /** For a user who has signed in. */
 function roleRequestForm(files: PortalFiles): Markup | '' {
@@ -127,6 +131,7 @@ export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & 
   userPage(
     files,
     html`<form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
+${entry.code === undefined ? invitationSentence(files) : ''}
 <label for="code">The code that you were given with this link</label>
 <input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false" autofocus>
 <p class="actions"><button>Continue</button></p>
@@ -135,6 +140,7 @@ ${files.contact.pin === undefined || entry.code !== undefined ? '' : html`<p cla
 </form>
 <section id="offer" class="card" hidden>
 <h2 tabindex="-1">You get access as <span data-name></span></h2>
+<p data-by></p>
 <ul data-access></ul>
 <p><strong data-last-request></strong></p>
 <p>Your key is created in this browser and never leaves your machine. The certificate is valid for <span data-days></span>.</p>

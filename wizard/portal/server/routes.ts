@@ -65,9 +65,9 @@ async function archive(files: Readonly<Record<string, string>>, prefix = ''): Pr
   return { type: 'application/x-tar', body: await buffer(streamTar(entries)) };
 }
 
-/** The kit without its key. */
+/** The kit without its key. `.example` is the command with which join.sh tests it. */
 async function joinedArchive(joined: JoinResult): Promise<PortalResponse> {
-  if (!('waiting' in joined)) return archive(joined.files, `${joined.name}/`);
+  if (!('waiting' in joined)) return archive({ ...joined.files, '.example': joined.example }, `${joined.name}/`);
   return textResponse(`An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`, 202);
 }
 

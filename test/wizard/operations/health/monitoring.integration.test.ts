@@ -107,6 +107,7 @@ const cases: readonly (readonly [changes: Series, alerts: readonly string[]])[] 
   [{ [fsync('0.5')]: '0+98x120' }, ['SlowDisk']],
   [{ 'up{job="node-demo"}': 0 }, ['DiskNotWatched']],
   [{ 'up{job="portal-demo"}': 0 }, ['PortalDown']],
+  [{ 'quorate_portal_waiting_requests{job="portal-demo"}': 2 }, ['AccessRequestsWaiting']],
   [{ [renewal]: daysAgo(1) }, []],
   [{ [renewal]: daysAgo(3) }, ['CertificateEndsSoon']],
   [{ [ofUpkeep('backup_timestamp_seconds')]: daysAgo(1) }, []],

@@ -46,7 +46,9 @@ export function printInvitation(
   terminal.done(`invited ${name} as ${roles}${until === undefined ? '' : `, ${formatGrantExpiry(until)}`}`);
   for (const line of held) terminal.say(line);
   terminal.heading(`Send this to ${name}`);
-  terminal.say(`  Open this link in a browser, or run quorate join with it. It works once, until ${ends}.`);
+  terminal.say(`  Paste this line into a terminal. It verifies the portal, and works once, until ${ends}.`);
+  terminal.snippet([invitation.terminal]);
+  terminal.say('  Or open this link in a browser, or run quorate join with it.');
   terminal.snippet([link]);
   if (portal.pin !== undefined) {
     terminal.say("  A browser warns about the page's certificate. Its fingerprint must be");
