@@ -28,9 +28,18 @@ export async function untilHealthy(hosts: Hosts): Promise<void> {
     );
 }
 
-/** The settings that the member's process has, and the plan does not. */
+/** The members without a process on a running host. etcd exits some time after its data has got another owner. */
+export async function stoppedMembers(hosts: Hosts): Promise<readonly string[]> {
+  const stopped: string[] = [];
+  for (const { member, server } of hosts.running)
+    if (Number(await server.run(`systemctl show -P MainPID ${hosts.unit}`)) === 0) stopped.push(member);
+  return stopped;
+}
+
+/** The settings that the member's process has, and the plan does not. None without a process. */
 export async function wrongSettings(hosts: Hosts, { server }: Host): Promise<readonly string[]> {
-  const environment = await server.run(`cat /proc/$(systemctl show -P MainPID ${hosts.unit})/environ`);
+  const environment = await server.run(`cat /proc/$(systemctl show -P MainPID ${hosts.unit})/environ 2>/dev/null || :`);
+  if (environment === '') return [];
   const planned: Record<string, number | undefined> = {
     ...hosts.settings,
     'snapshot-count': undefined,

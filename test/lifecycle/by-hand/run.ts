@@ -5,7 +5,7 @@ import type { Subject } from '../trials.js';
 import { Violation } from '../violation.js';
 import { Hosts, type Result } from './hosts.js';
 import { type OperationName, operationNames, operations } from './operations.js';
-import { acceptsLeaver, portalResponds, requireMatch, untilHealthy, wrongSettings } from './reality.js';
+import { acceptsLeaver, portalResponds, requireMatch, stoppedMembers, untilHealthy, wrongSettings } from './reality.js';
 import { ByHandArbitrary, formatSequence, parseSequence, type Sequence } from './sequence.js';
 
 const saysMatch = ({ output }: Result): boolean => /matches its plan/.test(output);
@@ -23,13 +23,15 @@ async function visibleDifferences(hosts: Hosts): Promise<readonly string[]> {
 
 /** @param damaged the members whose hosts were changed by hand since the last repair */
 async function checkComparison(hosts: Hosts, damaged: readonly string[]): Promise<void> {
+  const stoppedBefore = await stoppedMembers(hosts);
   const result = await hosts.quorate('plan', '--live');
+  const stopped = (await stoppedMembers(hosts)).filter((member) => stoppedBefore.includes(member));
   const { code, output } = result;
   const fail = (what: string): never => {
     throw new Violation('honesty', `plan --live ${what}:\n${output}`);
   };
   const seesHosts = hosts.setup.mode === 'ssh';
-  const expected = [...(await visibleDifferences(hosts)), ...(seesHosts ? damaged : [])];
+  const expected = [...stopped, ...(await visibleDifferences(hosts)), ...(seesHosts ? damaged : [])];
   // Exit code 1 means that it can't be determined.
   const allowed = hosts.lost.size > 0 && seesHosts ? [1] : expected.length > 0 ? [2] : [0, 2];
   if (!allowed.includes(code)) fail(`exits with ${code}, while these differ: ${expected.join(', ')}`);
