@@ -87,7 +87,7 @@ const groups: readonly (readonly [since: number, until: number, flags: Partial<R
       boolean: `experimental-enable-distributed-tracing experimental-compact-hash-check-enabled experimental-memory-mlock
       experimental-txn-mode-write-with-shared-buffer experimental-stop-grpc-service-on-defrag`,
       number: `experimental-distributed-tracing-sampling-rate experimental-bootstrap-defrag-threshold-megabytes
-      experimental-snapshot-catchup-entries experimental-max-learners`,
+      experimental-snapshot-catchup-entries`,
       duration:
         'experimental-compact-hash-check-time experimental-compaction-sleep-interval experimental-downgrade-check-time',
     },

@@ -7,8 +7,12 @@ import { escapeInvisible } from '../../util/format.js';
 /** A login banner can be long, and the reason follows it. */
 const maxLines = 8;
 
-/** Empty lines, frames, and a notice that is not an error. */
-const isNoise = (line: string): boolean => /^[@*#=-]*$|^Warning: Permanently added /.test(line);
+/** The three lines of OpenSSH 10.1 and later about a server without a post-quantum key exchange. */
+const postQuantumNotice = /^\*\* .*(post-quantum key exchange|store now, decrypt later|openssh\.\w+\/pq\.html)/;
+
+/** Empty lines, frames, and notices that are not errors. */
+const isNoise = (line: string): boolean =>
+  /^[@*#=-]*$|^Warning: Permanently added /.test(line) || postQuantumNotice.test(line);
 
 function lastLines(output: string): readonly string[] {
   const lines = output.split(/[\r\n]/).map((line) => line.replace(/^ssh: |^@ | @$/g, '').trim());
