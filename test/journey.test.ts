@@ -77,7 +77,7 @@ test('the wizard writes systemd units for servers', async (t) => {
   t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   await runWizard(t, dir, [
-    ['Where will the cluster run', '6'],
+    ['Where will the cluster run', '3'],
     ['Which files', ''],
     ['Engine', ''],
     ['Addresses', '192.0.2.1 192.0.2.2 192.0.2.3'],

@@ -25,7 +25,8 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
     `echo admin:secret | chpasswd && echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin && systemctl stop ssh && rm /usr/bin/ssh`,
   );
   await shell.start('quorate');
-  await choose(shell, 'Where will', 'on this machine, as a service');
+  await choose(shell, 'Where will', 'something else');
+  await choose(shell, 'Which of these', 'on this machine, as a service');
   await choose(shell, 'Engine', 'included');
   await shell.reply(/Password for sudo on this machine[^✔]*/, 'wrong');
   await shell.reply(/rejected that password\s+\? Password[^✔]*/, 'secret');

@@ -203,6 +203,7 @@ async function createConversation(context: Context, given: Options<'init'>, asks
 
 function explainKeys({ terminal }: Context): void {
   const back = terminal.plain ? '<' : 'Esc';
+  terminal.heading('Quorate sets up a secured etcd cluster');
   terminal.say(`Enter accepts the default, ${back} goes back, Ctrl-C quits.\nNothing is changed before you confirm.`);
 }
 

@@ -55,7 +55,8 @@ withSsh.test('servers can be pasted in lines, corrected after a failed login, an
 judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks again after an error', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   const pane = openPane(t, command(dir));
-  await choose(pane, 'Where will', 'nowhere');
+  await choose(pane, 'Where will', 'something else');
+  await choose(pane, 'Which of these', 'nowhere');
   for (const names of ['db/1', 'db.example.org, 10.0.0.6']) {
     await choose(pane, 'Certificate for', 'a server');
     await pane.shows(/\? Host names/);
@@ -131,13 +132,17 @@ judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => 
 terminal.test('a StatefulSet, line by line: 3 is three members, and nothing on the screen is redrawn', async (t) => {
   t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
-  const pane = openPane(t, `${command(dir)} --plain`);
+  const pane = openPane(t, `${command(dir)} --plain`, { rows: 120 });
   const { take, end } = film(t, pane, 'statefulset-plain', dir);
   const steps: readonly (readonly [shown: RegExp, typed: string])[] = [
     [/Where will the cluster run\? \[[^\]]*\]: $/m, '9'],
-    [/is not a number from 1 to 8[\s\S]*: $/m, '5'],
+    [/is not a number from 1 to 4[\s\S]*: $/m, '4'],
+    [/Which of these\? \[.*: $/m, '<'],
+    [/Which of these[\s\S]*cluster run\? \[.*: $/m, '4'],
+    [/Which of these[\s\S]*Which of these\? \[.*: $/m, '3'],
     [/Engine \[.*: $/m, '<'],
-    [/cluster run\? \[a number, Enter: 5\]: $/m, ''],
+    [/cluster run\? \[a number, Enter: 4\]: $/m, ''],
+    [/Which of these\? \[a number, Enter: 3.*: $/m, ''],
     [/Engine [\s\S]*Engine \[.*: $/m, '2'],
     [/How many members .*\[.*: $/m, '3'],
     [/Namespace.*: $/m, ''],

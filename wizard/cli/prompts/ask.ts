@@ -13,6 +13,7 @@ import {
   type Question,
 } from './question.js';
 import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.js';
+import { askInTwoMenus } from './two-menus.js';
 
 // The only file that uses inquirer, which is loaded at the first prompt. Prompts go to stderr: stdout is for results.
 
@@ -152,16 +153,21 @@ const cancelled = (cause: unknown): WizardError =>
   new WizardError('cancelled', 'cancelled', { hint: 'the same command asks again', cause, atPrompt: true });
 
 /** Prompts with inquirer, or line by line in plain mode. Secrets always use inquirer, which hides the input. */
+async function askOnce(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
+  const plain = usesPlainPrompts() && question.kind !== 'secret';
+  try {
+    return await whilePrompting(() => (plain ? askWithPlainPrompt : askOnScreen)(question, mayGoBack));
+  } catch (error) {
+    if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
+    throw cancelled(error);
+  }
+}
+
 export const prompter: Prompter = {
-  async ask(question, mayGoBack) {
-    const plain = usesPlainPrompts() && question.kind !== 'secret';
-    try {
-      return await whilePrompting(() => (plain ? askWithPlainPrompt : askOnScreen)(question, mayGoBack));
-    } catch (error) {
-      if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
-      throw cancelled(error);
-    }
-  },
+  ask: (question, mayGoBack) =>
+    question.kind === 'choice' && question.shown !== undefined
+      ? askInTwoMenus(askOnce, question, mayGoBack)
+      : askOnce(question, mayGoBack),
 };
 
 const askOne = (question: Question): Promise<Answer | typeof backAnswer> => prompter.ask(question, false);

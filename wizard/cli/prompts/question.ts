@@ -37,6 +37,8 @@ export interface ChoiceQuestion extends Asked {
   readonly kind: 'choice';
   readonly default: string;
   readonly choices: readonly Choice[];
+  /** Shows only this many choices at first, and the others in a second menu. */
+  readonly shown?: number;
   /** The failed check that it asks about. */
   readonly failure?: WizardError;
 }

@@ -25,10 +25,11 @@ import { accessQuestions } from './user-questions.js';
 
 // What the wizard asks, in order. A generator continues only past questions that have an answer, so it can use that answer.
 
-const runQuestion = ({ hasSystemd }: MachineFacts): Question =>
-  createChoiceQuestion('run', 'Where will the cluster run?', [
+const runQuestion = ({ hasSystemd }: MachineFacts): Question => ({
+  ...createChoiceQuestion('run', 'Where will the cluster run?', [
     ['local', 'on this machine, to try it', 'all members as your own processes: for a first try, and for development'],
     ['systemd', 'on servers with systemd', 'one member per server, installed over SSH'],
+    ['files', 'on servers, from files that I copy', 'writes systemd units or static pods, and logs in to no server'],
     ['static-pod', 'on servers with a kubelet', 'one member per server as a static pod, installed over SSH'],
     [
       'service',
@@ -36,9 +37,10 @@ const runQuestion = ({ hasSystemd }: MachineFacts): Question =>
       `one member that starts at boot; needs sudo and systemd${hasSystemd ? '' : ', which is not running here'}`,
     ],
     ['statefulset', 'in a Kubernetes cluster', 'as a StatefulSet: writes manifests for kubectl apply'],
-    ['files', 'on servers, from files that I copy', 'writes systemd units or static pods, and logs in to no server'],
     ...otherSetups.map(({ id, label, description }) => [id, label, description] as const),
-  ]);
+  ]),
+  shown: 3,
+});
 
 const engineQuestion = createChoiceQuestion('engine', 'Engine', [
   ['included', engineLabels.included, 'nothing else to install; serves the etcd v3 API'],

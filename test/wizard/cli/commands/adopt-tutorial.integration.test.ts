@@ -111,7 +111,8 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
     if (text === '') pane.press('Enter');
     else answer(pane, text);
   };
-  await choose(pane, 'Where', 'it exists already');
+  await choose(pane, 'Where', 'something else');
+  await choose(pane, 'Which of these', 'it exists already');
   await reply('Endpoint', endpoint.replace('https://', ''));
   await reply('CA certificate', '~/certs/ca.crt');
   await reply('Key of the CA', 'ca.key');

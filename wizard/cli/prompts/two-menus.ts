@@ -1,0 +1,28 @@
+import { type Answer, backAnswer, type Choice, type ChoiceQuestion, type Prompter } from './question.js';
+
+const somethingElse = '\0other';
+
+/** Offers the usual choices, and the others behind one more. Going back from those returns to the first menu. */
+export async function askInTwoMenus(
+  ask: Prompter['ask'],
+  question: ChoiceQuestion,
+  mayGoBack: boolean,
+): Promise<Answer | typeof backAnswer> {
+  const usual = question.choices.slice(0, question.shown);
+  const others = question.choices.slice(question.shown);
+  const more: Choice = {
+    value: somethingElse,
+    label: 'something else',
+    description: others.map(({ label }) => label).join('; '),
+  };
+  const isDefaultUsual = usual.some(({ value }) => value === question.default);
+  const first = { ...question, choices: [...usual, more], default: isDefaultUsual ? question.default : somethingElse };
+  const otherDefault = isDefaultUsual ? (others[0]?.value ?? '') : question.default;
+  const second = { ...question, message: 'Which of these?', choices: others, default: otherDefault };
+  for (;;) {
+    const answer = await ask(first, mayGoBack);
+    if (answer !== somethingElse) return answer;
+    const other = await ask(second, true);
+    if (other !== backAnswer) return other;
+  }
+}
