@@ -19,12 +19,24 @@ const timeout = { timeoutMs: 5_000 } as const;
 
 /** Tests a client kit without changing the cluster: the connection, the user name, an allowed and a forbidden read. */
 export async function testKit(client: EtcdClient, name: string, signal: AbortSignal): Promise<readonly KitCheck[]> {
+  const { checks, rights } = await testGrantedAccess(client, name, signal);
+  return rights === undefined ? checks : [...checks, await testDeniedRead(client, rights, signal)];
+}
+
+interface GrantedAccess {
+  readonly checks: readonly KitCheck[];
+  /** Undefined if the kit does not sign in. */
+  readonly rights?: EffectivePermissions;
+}
+
+/** Like `testKit`, without the forbidden read, which the store would log as a denied request. */
+export async function testGrantedAccess(client: EtcdClient, name: string, signal: AbortSignal): Promise<GrantedAccess> {
   let roles: readonly string[];
   try {
     roles = await client.auth.userGet(name, { signal, ...timeout });
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
-    return [noIdentity(error, name)];
+    return { checks: [noIdentity(error, name)] };
   }
   const connection = ok('connection', `connected to ${client.endpoints.join(', ')} with mutual TLS`);
   const identity = ok(
@@ -36,7 +48,7 @@ export async function testKit(client: EtcdClient, name: string, signal: AbortSig
     roles.length === 0
       ? leftOut('allowed', 'you have no role, so your access has ended or was never granted: ask the administrator')
       : await tryAllowed(client, rights, signal);
-  return [connection, identity, allowed, await testDeniedRead(client, rights, signal)];
+  return { checks: [connection, identity, allowed], rights };
 }
 
 /** Only signs in, so that the store logs no denied request. @returns why that failed */

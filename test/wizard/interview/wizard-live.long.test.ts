@@ -93,7 +93,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   await again();
 
   await open(pane, 'certificates/rotate the CA', /Replace the CA\?/);
-  pane.press('Enter');
+  answer(pane, 'y');
   await take('rotate the CA', ended);
   await again();
   await open(pane, 'continue the CA rotation', /\? The new CA signs[\s\S]*⏎ select/);

@@ -17,6 +17,7 @@ import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { writeOutput } from '../output.js';
+import { findOwnKit, kitStatus } from './kit-status.js';
 import { findHostInstallation } from './on-host.js';
 import { readPlan } from './plan-file.js';
 import {
@@ -118,6 +119,8 @@ export async function statusCommand(context: Context, given: Options<'status'>):
   const installation = await findHostInstallation(context, given);
   if (installation !== undefined || given.endpoints !== undefined)
     return statusWithoutPlan(context, given, installation);
+  const kit = html === undefined ? await findOwnKit(context) : undefined;
+  if (kit !== undefined) return kitStatus(context, kit, json === true);
   const plan = await readPlan(context);
   const health = await observeHealth(openWorkspace(context, plan), 'quick');
   const summary = summarizeHealth(health, now());

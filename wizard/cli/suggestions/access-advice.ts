@@ -62,12 +62,18 @@ export const useKit: Advice = ({ dir, operands, value, cluster }) => {
   ];
 };
 
+/** The administrator is root. Everybody else has a kit and no plan. */
+export const whoAmI: Advice = (situation) =>
+  situation.cluster.plan === undefined
+    ? [step('for the user, permissions and expiry of the kit that this shell has loaded', 'status')]
+    : useKit(situation);
+
 export const exportKit: Advice = (situation) => {
   const { dir, operands, value, cluster } = situation;
   const [name = 'NAME'] = operands;
   if (operands.length > 0 && name !== rootUserAndRole && !cluster.plan?.access.users.some((user) => user.name === name))
     return [step(`the plan has no user ${name}`, 'user list')];
-  const format = value('--format');
+  const format = value('--format')?.replace(/^(p12|pfx)$/, 'pkcs12');
   const options = ['--namespace', '--out'].flatMap((flag) => withFlag(flag, value(flag)));
   if (format !== undefined) return [step('for another format', 'cert export', name, '--format', format, ...options)];
   const [archive, folder, kit] = [`${name}.tar.gz`, join(dir, kitsFolder), name].map(quoteShellIfNeeded);

@@ -16,6 +16,7 @@ import {
   revokeRole,
   useEtcdctl,
   useKit,
+  whoAmI,
 } from './access-advice.js';
 import {
   addAddress,
@@ -180,7 +181,9 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['kv --recursive, kv -r', say('--prefix selects all keys that begin with the given one')],
 
   // Access
-  ['env, output, login, connect, shell, kubeconfig, credentials, kit, whoami', useKit],
+  ['env, output, login, connect, shell, kubeconfig, credentials, kit', useKit],
+  ['whoami', whoAmI],
+  ['user import', run('to invite the users of a spreadsheet', 'invite --from FILE.csv')],
   ['user permissions, user roles, user access', runOn("for a user's roles and what they allow", 'user show', 'NAME')],
   ['user env, user credentials, user config, user kubeconfig', useKit],
   ['user export, user bundle, user pack', exportKit],

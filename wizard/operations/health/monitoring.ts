@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Certificate, listFolder, readText, readTextIfPresent } from '#pki';
+import { type Certificate, listFolder, pathExists, publicMode, readText, readTextIfPresent, writeNewFile } from '#pki';
 import {
   alertRules,
   type MonitoredCluster,
@@ -53,7 +53,12 @@ export async function writeMonitoringFiles(
   await refuseOthers(folder, plan);
   const { notAfter } = await freshCertificate(options, plan);
   const files = await filesFor(monitoredOf(plan, dir, notAfter), dir);
-  const write = () => writeExport(files, { out: folder, single: false, force: true, dir });
+  const isNewFolder = !(await pathExists(folder));
+  const write = async (): Promise<readonly string[]> => {
+    const written = await writeExport(files, { out: folder, single: false, force: true, dir });
+    if (isNewFolder) await writeNewFile(join(folder, '.gitignore'), `/${monitoringFiles.key}\n`, publicMode);
+    return written;
+  };
   return { files: await withDirOwnership(folder, write), notAfter };
 }
 

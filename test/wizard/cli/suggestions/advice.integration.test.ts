@@ -95,6 +95,8 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'user export ann', /^the plan has no user ann(?!.*root)/s],
   ['local', 'credentials ann', /^each user's endpoints(?!.*root)/s],
   ['local', 'user export bea', /tar -czf bea.tar.gz -C DIR\/users bea\)\n/],
+  ['local', 'user export bea --format p12', /cert export bea --format pkcs12 /],
+  ['local', 'user import team.csv', /invite --from FILE.csv/],
   ['local', 'user export bea --format k8s-secret --namespace a', /cert export bea --format k8s-secret --namespace a /],
   ['local', 'user add ann --prefix /a/ --readwrite', /user add ann --readwrite \/a\/ /],
   ['local', 'grant bea write /a/', /role add bea-role --write \/a\/ .*\n.*user grant bea bea-role/],

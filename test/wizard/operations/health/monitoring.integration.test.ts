@@ -30,6 +30,8 @@ members: [{ name: m1, host: 10.0.0.11 }, { name: m2, host: "2001:db8::12" }, { n
   const file = join(folder, 'prometheus.yml');
   await run('promtool', ['check', 'config', file]);
   t.is(statSync(join(folder, 'metrics.key')).mode & 0o777, 0o600);
+  await run('git', ['init', '--quiet', folder]);
+  t.is((await run('git', ['-C', folder, 'check-ignore', 'metrics.key'])).stdout, 'metrics.key\n');
   const [members, nodes] = parse(readFileSync(file, 'utf8')).scrape_configs;
   t.deepEqual(
     members.static_configs.flatMap(({ targets }: { targets: string[] }) => targets),

@@ -23,9 +23,10 @@ import { packKit, unpackKit } from '../../../../wizard/operations/users/kit-arch
 import { findKit, installKitKey, type KitFolder } from '../../../../wizard/operations/users/kit-folder.js';
 import { requestAccess } from '../../../../wizard/operations/users/request.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
+import { copyOut } from '../../../support/kit-copies.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
-import { quorate } from '../../../support/quorate.js';
+import { quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 
 const { signal } = new AbortController();
@@ -250,4 +251,22 @@ test('folders and files that are not client kits are rejected', async (t) => {
     message: /a\.zip is not a client kit/,
   });
   t.is(readdirSync(folder).length, 2);
+});
+
+test('with a kit and no plan, status says who the user is, and whether the kit works', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  t.is((await cluster.run(['up', '--detach'])).code, 0);
+  const copy = copyOut(cluster, 'users/app');
+  const loaded = { ETCDCTL_CERT: join(copy, 'app.crt') };
+  const { code, stdout, stderr } = await runHere(['status'], 0, loaded);
+  t.is(code, 0, stderr);
+  t.regex(stdout, /^app on demo, .*\nthe certificate is valid until \d{4}-.*readwrite prefix \/app\//s);
+  t.like(JSON.parse((await runHere(['status', '--dir', copy, '--json'])).stdout), { name: 'app', cluster: 'demo' });
+  t.regex((await runHere(['status'], 400, loaded)).stderr, /ask the administrator for a renewed kit/);
+
+  t.is((await cluster.run(['user', 'remove', 'app', '--yes'])).code, 0);
+  const removed = await runHere(['status'], 0, loaded);
+  t.is(removed.code, 1);
+  t.regex(removed.stdout, /failed connection/);
 });

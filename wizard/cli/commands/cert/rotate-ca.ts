@@ -17,7 +17,7 @@ import {
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { confirm, confirmChange } from '../../prompts/ask.js';
+import { confirmChange } from '../../prompts/ask.js';
 import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
 import {
@@ -80,7 +80,7 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
 async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate-ca'>): Promise<void> {
   if (yes === true || !terminal.interactive) return;
   terminal.endProgress();
-  if (!(await confirm('Replace the CA? Every client will need a new kit.')))
+  if (!(await confirmChange('Replace the CA? Every client will need a new kit.')))
     throw new WizardError('cancelled', 'cancelled: the CA was not changed');
 }
 

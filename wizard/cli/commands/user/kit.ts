@@ -19,16 +19,12 @@ import { findKit, installKitKey } from '../../../operations/users/kit-folder.js'
 import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../util/format.js';
 import { kitFolder } from '../../../workspace/layout.js';
-import { readPassword } from '../../../workspace/passwords.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readSecret } from '../../secret-input.js';
-import { openStore } from '../store-connection.js';
+import { connectWithKit, printKitChecks } from '../kit-checks.js';
 
 const archiveBytesMax = 1024 * 1024;
-
-const colors = { ok: 'green', failed: 'red', 'left-out': 'dim' } as const;
-const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const;
 
 /** `quorate user kit`: exit code 1 if a test fails. */
 export async function userKitCommand(context: Context, given: Options<'user kit'>): Promise<ExitCode> {
@@ -36,15 +32,11 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   const givenPath = await kitPathOf(context, given.kit ?? '.');
   const found = await findKit((await isFolder(givenPath)) ? givenPath : await unpacked(context, givenPath, given));
   await installKitKey(found, resolveOptionalPath(given.key));
-  const { name, folder, endpoints, ca, certificate, key } = found;
-  const { client } = await openStore(context, { endpoints, cacert: ca, cert: certificate, key });
-  const password = await readPassword(join(folder, `${name}.password`));
-  if (password !== undefined) client.useLogin({ user: name, password, outranksCertificate: false });
+  const { name, folder } = found;
+  const client = await connectWithKit(context, found);
   const trials = await testKit(client, name, signal).finally(() => client.close());
   if (given.json === true) terminal.json({ name, folder, trials });
-  else
-    for (const { what, outcome, said } of trials)
-      terminal.finding(`${terminal.paint(colors[outcome], labels[outcome])} ${what}: ${said}`);
+  else printKitChecks(terminal, trials);
   if (trials.some(({ outcome }) => outcome === 'failed')) return exitCodes.failed;
   terminal.say(`next: . ${quoteShellIfNeeded(join(folder, `${name}.env`))}`);
   return exitCodes.done;
