@@ -60,7 +60,7 @@ function extent(rights: EffectivePermissions['read'], range: Interval): RangeCov
 export type AccessMode = 'read' | 'write';
 
 /** Why a user can read or write some keys, or what is missing. */
-interface Explanation {
+export interface Explanation {
   readonly allowed: boolean;
   /** The permissions that contribute, each with its role. */
   readonly by: readonly { readonly role: string; readonly permission: string }[];

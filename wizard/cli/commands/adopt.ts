@@ -6,12 +6,13 @@ import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { importCa } from '../../certificates/ca.js';
 import { importCaHistory } from '../../certificates/ca-history.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
-import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
+import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { toDoctorReport } from '../../doctor/skipped.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted-plan.js';
+import type { CertificateLogin } from '../../operations/adopt/behaviour.js';
 import { describeLimits } from '../../operations/adopt/behaviour.js';
 import { tryImportedRevocations } from '../../operations/adopt/client-ca.js';
 import { recordClientsNear } from '../../operations/adopt/clients.js';
@@ -27,7 +28,7 @@ import { printPlan } from '../../plan/print.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../util/format.js';
 import { requireSameCa } from '../../workspace/adopted-ca.js';
-import { adoptedHeader, recordAdoptedMembers, recordAdoptedUsers } from '../../workspace/adoption.js';
+import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../workspace/adoption.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { planFile, runFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
@@ -97,44 +98,86 @@ async function adoptStore(
   const ignoresCertificateNames = login === 'ignored';
   const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external, ignoresCertificateNames });
   if (ca !== undefined && given.cert !== undefined) await requireAcceptedCa(context, store, ca);
+
   const path = await writePlan(context, plan, store);
-  await ensureFolder(join(dir, runFolder));
-  const names = plan.members.map((member) => member.name);
-  const runtime = runtimeFor(plan);
-  if (!(await runtime.driver.isManaged(dir))) await recordAdoptedMembers(dir, names);
-  await recordDeclaredAccess(dir, plan.access);
-  await protectFromGit(dir, plan);
+  await recordCluster(dir, plan);
   const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
   const clients = await recordClientsNear(dir, files, store.tls);
   await recordAdoptedUsers(dir, [...running.access.users.keys()]);
-  await keepCredentials(dir, ca === undefined ? store.tls : { ca: store.tls.ca });
-  // With the CA's key, root gets a certificate, which signs in unless all are ignored.
-  if (login === 'ignored' || (login === 'user' && ca === undefined)) await keepLogin(context, given);
-  const unsafe = dedupeAndSortFindings([
+  await keepSignIn(context, given, store, { login, hasCaKey: ca !== undefined });
+
+  const findings = dedupeAndSortFindings([
     ...(await examineUnmanagedCluster(store, context)),
     ...(await openPeerPortFindings(running.members, signal)),
-  ]).map((found) =>
-    found.code === 'auth-off'
-      ? { ...found, hint: enableAuthHint(clients.filter(({ name }) => !names.includes(name))) }
-      : found,
-  );
+  ]);
+  const unsafe = withAuthHint(findings, plan, clients);
+  printResult(context, given, { path, leftOut, unsafe });
+  sayWritten(context, plan, leftOut);
+
+  await withLock(dir, context, () => importAndApply(context, given, plan, ca));
+  sayLostNames(context, lostNames);
+  for (const limit of await describeLimits({ ...context, plan }, login)) terminal.say(`note: ${limit}`);
+  if (await needsCaImport(plan, dir)) sayNext(context, given, store);
+  else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
+  for (const line of runtimeFor(plan).texts.adoption(dir)) terminal.say(line);
+  return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
+}
+
+/** Records which members, users and roles existed before Quorate. */
+async function recordCluster(dir: string, plan: Plan): Promise<void> {
+  await ensureFolder(join(dir, runFolder));
+  const names = plan.members.map(({ name }) => name);
+  if (!(await runtimeFor(plan).driver.isManaged(dir))) await recordAdoptedMembers(dir, names);
+  await recordDeclaredAccess(dir, plan.access);
+  await protectFromGit(dir, plan);
+}
+
+/** Keeps what later commands sign in with. With the CA's key, root gets a certificate, which signs in unless all are ignored. */
+async function keepSignIn(
+  context: Context,
+  given: Options<'adopt'>,
+  { tls }: StoreHandle,
+  { login, hasCaKey }: { readonly login: CertificateLogin; readonly hasCaKey: boolean },
+): Promise<void> {
+  await keepCredentials(context.dir, hasCaKey ? { ca: tls.ca } : tls);
+  if (login === 'ignored' || (login === 'user' && !hasCaKey)) await keepLogin(context, given);
+}
+
+/** The advice to enable auth names the clients that need a user first. */
+function withAuthHint(
+  findings: readonly DoctorFinding[],
+  { members }: Plan,
+  clients: readonly KnownClient[],
+): DoctorFinding[] {
+  const others = clients.filter(({ name }) => !members.some((member) => member.name === name));
+  return findings.map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(others) } : found));
+}
+
+interface AdoptionResult {
+  /** Of the plan. */
+  readonly path: string;
+  readonly leftOut: readonly string[];
+  readonly unsafe: readonly DoctorFinding[];
+}
+
+function printResult(
+  { terminal }: Context,
+  { json }: Options<'adopt'>,
+  { path, leftOut, unsafe }: AdoptionResult,
+): void {
   const { found, skipped } = toDoctorReport(unsafe);
-  if (given.json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
+  if (json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
   else {
     terminal.result(terminal.path(path));
     printDoctorFindings(terminal, unsafe);
   }
-  sayWritten(context, plan, leftOut);
-  await withLock(dir, context, () => importAndApply(context, given, plan, ca));
-  if (lostNames.length > 0)
-    terminal.say(
-      `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
-    );
-  for (const limit of await describeLimits({ ...context, plan }, login)) terminal.say(`note: ${limit}`);
-  if (await needsCaImport(plan, dir)) sayNext(context, given, store);
-  else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
-  for (const line of runtime.texts.adoption(dir)) terminal.say(line);
-  return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
+}
+
+function sayLostNames({ terminal }: Context, names: readonly string[]): void {
+  if (names.length === 0) return;
+  terminal.say(
+    `new certificates will not include ${names.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
+  );
 }
 
 async function importAndApply(

@@ -29,14 +29,14 @@ import { offerToCloseConnections } from './open-connections.js';
 import { readWorkspace } from './plan-file.js';
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
-  const { terminal, dir } = context;
+  const { terminal } = context;
   const workspace = await readWorkspace(context, { allWarnings: true });
-  const asks = terminal.interactive && given.yes !== true;
   const release = parseReleaseOptions(given);
   const namesRelease = Object.values(release).some(Boolean);
   if (namesRelease && workspace.runtime.driver.control !== 'ssh')
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
-  if (given.live !== true && (!asks || given.json === true)) {
+  const asks = terminal.interactive && given.yes !== true && given.json !== true;
+  if (given.live !== true && !asks) {
     if (namesRelease) throw usageError('a release is only installed with --live', 'add --live');
     return writeFiles(context, given, workspace);
   }
@@ -49,8 +49,17 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const choice = planned === undefined ? await offerFiles() : await review(context, given, workspace.plan, planned);
   if (choice === 'nothing') throw new WizardError('cancelled', 'cancelled: nothing was changed');
   if (planned === undefined || choice === 'files') return writeFiles(context, given, workspace);
+  return applyEverything(context, given, workspace, planned);
+}
 
-  const left = await applyChanges(workspace, planned, release);
+async function applyEverything(
+  context: Context,
+  given: Options<'apply'>,
+  workspace: Workspace,
+  planned: PlannedApply,
+): Promise<ExitCode> {
+  const { terminal, dir } = context;
+  const left = await applyChanges(workspace, planned, parseReleaseOptions(given));
   await offerToCloseConnections(context, given, workspace.plan);
   const revocations = await verifyAllRevocations(workspace);
   const verifications = [...revocations, ...(left.length === 0 ? (planned.unverified ?? []) : [])];

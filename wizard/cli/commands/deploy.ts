@@ -1,16 +1,10 @@
 import { resolve } from 'node:path';
 import { requireCa } from '../../artifacts/missing-ca.js';
-import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
-import {
-  describeDowngrades,
-  removeFromHosts,
-  selectMembersByName,
-  writeInstallers,
-} from '../../operations/deploy/deploy.js';
+import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
 import {
   findRevokedUsersAndMembers,
   recoverRevocationsFromCrl,
@@ -18,10 +12,7 @@ import {
 } from '../../operations/deploy/recover.js';
 import type { Member } from '../../plan/plan.js';
 import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { deferredLines, rolloutLines } from '../../rollout/describe.js';
-import type { PlannedRollout } from '../../rollout/rollout.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import { pluralize } from '../../util/format.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
@@ -30,6 +21,7 @@ import { confirmChange } from '../prompts/ask.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
+import { reviewRollout } from './deploy-review.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 
@@ -85,7 +77,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     keepAccess: given.keepAccess === true,
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
-    review: (rollout, added) => review(context, given, rollout, added),
+    review: (rollout, added) => reviewRollout(context, given, rollout, added),
     onDeployed(deployment) {
       if (given.json === true) terminal.json(rolloutJson(deployment));
     },
@@ -159,41 +151,4 @@ async function writeScripts(
     terminal.result(terminal.path(path));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
   if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: ${command('bootstrap')}`);
-}
-
-/** Shows the steps, and asks for confirmation. */
-async function review(
-  context: Context,
-  given: Options<'deploy'>,
-  rollout: PlannedRollout,
-  added: readonly Member[],
-): Promise<void> {
-  const { terminal } = context;
-  // With --yes, progress messages name the steps.
-  const say = given.yes === true && given.dryRun !== true ? terminal.detail : terminal.say;
-  const changes = rollout.phases.flat().filter(({ kind }) => kind !== 'verify');
-  const affected = new Set([...changes, ...rollout.deferred.map(({ step }) => step)].map(({ member }) => member));
-  for (const { member, destination, failure } of rollout.facts) {
-    const state = failure !== undefined ? "can't be used" : affected.has(member.name) ? 'needs changes' : 'up to date';
-    say(`${member.name} (${destination}): ${state}`);
-  }
-  if (changes.length > 0) for (const line of rolloutLines(rollout)) say(line);
-  for (const { name, host } of added) say(`${name} (${host}): joins as a learner, then votes`);
-  for (const line of deferredLines(rollout.deferred)) terminal.say(`deferred on ${line}`);
-  if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');
-  if (given.dryRun === true || changes.length + added.length === 0) return;
-  if (given.yes !== true && !terminal.interactive)
-    throw usageError('there is no terminal to ask on, so nothing was changed', 'add --yes');
-  const downgrades = given.allowDowngrade === true ? [] : describeDowngrades(rollout);
-  if (downgrades.length > 0 && given.yes === true)
-    throw usageError(
-      `this is a downgrade (${downgrades.join(', ')}); nothing was changed`,
-      'add --allow-downgrade, or use the newer version',
-    );
-  const isAgreed =
-    (await context.confirm(
-      `Run these steps${rollout.facts.every(({ member }) => runsOnThisMachine(member)) ? '' : ' over SSH,'} as root?`,
-    )) &&
-    (downgrades.length === 0 || (await confirmChange(`This is a downgrade (${downgrades.join(', ')}). Continue?`)));
-  if (!isAgreed) throw new WizardError('cancelled', 'no host was changed');
 }

@@ -1,10 +1,15 @@
-import { detectAccessDrift, isDrifted } from '../../access/drift.js';
+import { type AccessDrift, detectAccessDrift, isDrifted } from '../../access/drift.js';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { type ApplyStep, computePendingChanges } from '../../artifacts/apply.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { describeNotInEffect, listChanges, reportManualSteps } from '../../operations/apply/changes.js';
+import {
+  describeNotInEffect,
+  listChanges,
+  type PlannedApply,
+  reportManualSteps,
+} from '../../operations/apply/changes.js';
 import type { Change } from '../../operations/edits/change.js';
 import { isAutomatic } from '../../operations/edits/change.js';
 import { reportVerifications, verificationsJson } from '../../probes/verification.js';
@@ -66,54 +71,80 @@ async function compareWithCluster(terminal: Terminal, workspace: Workspace, give
   return exitCodes.done;
 }
 
+/** What `plan` finds without `--live`. */
+interface FileComparison {
+  readonly steps: readonly ApplyStep[];
+  /** The number of files that are up to date. */
+  readonly kept: number;
+  /** The users who are missing from the plan. */
+  readonly revocations: readonly string[];
+  /** Undefined with `--offline`, like `planned`. */
+  readonly drift: AccessDrift | undefined;
+  readonly planned: PlannedApply | undefined;
+  readonly changes: readonly Change[];
+}
+
+async function readFileComparison(workspace: Workspace, isOffline: boolean): Promise<FileComparison> {
+  const { plan, dir, now, signal } = workspace;
+  const [{ steps, kept }, revocations, drift] = await Promise.all([
+    computePendingChanges(plan, dir, now()),
+    usersMissingFromPlan(plan, dir, now()),
+    isOffline ? undefined : detectAccessDrift(plan, dir, signal),
+  ]);
+  const planned = drift && (await listChanges(workspace, { depth: 'quick' }, steps));
+  return { steps, kept, revocations, drift, planned, changes: planned?.changes ?? [] };
+}
+
 /** Without `--live`, only files, users and roles decide the exit code. */
 async function compareWithFiles(
   terminal: Terminal,
   workspace: Workspace,
   { json, offline }: Options<'plan'>,
 ): Promise<ExitCode> {
-  const { plan, dir, now, signal } = workspace;
-  const [{ steps, kept }, revocations, drift] = await Promise.all([
-    computePendingChanges(plan, dir, now()),
-    usersMissingFromPlan(plan, dir, now()),
-    offline === true ? undefined : detectAccessDrift(plan, dir, signal),
-  ]);
-  const planned = drift && (await listChanges(workspace, { depth: 'quick' }, steps));
-  const changes = planned?.changes ?? [];
-  const count = steps.length + revocations.length;
-  const code = count > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
+  const { plan, dir } = workspace;
+  const comparison = await readFileComparison(workspace, offline === true);
+  const { steps, kept, revocations, drift, planned, changes } = comparison;
+  const isPending = steps.length + revocations.length > 0 || isDrifted(drift);
+  const code = isPending ? exitCodes.pending : exitCodes.done;
+
   // A terminal gets the list that `apply` shows, and the files with --verbose.
   const showsList = json !== true && terminal.isBrief && changes.length > 0;
   if (json === true)
     terminal.json({ dir, steps: steps.map(stepJson), kept, revocations, access: drift ?? null, changes });
   else if (planned !== undefined && showsList) printChanges(terminal, plan, planned);
-  else {
-    showSteps(terminal, steps);
-    for (const name of revocations)
-      terminal.result(`revoke   all certificates of ${quoteIfNeeded(name)}, permanently (not in the plan)`);
-    showDrift(terminal, drift);
-  }
+  else showDetails(terminal, comparison);
   printChangeWarnings(terminal, changes);
   if (showsList) printChangeHints(terminal, changes);
   else reportManualSteps(terminal, changes);
   if (changes.some(({ outcome }) => outcome === 'refused')) return code;
-  if (!showsList) summarize(terminal, dir, { count, kept }, changes);
-  else if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
+
+  sayNextStep(terminal, dir, comparison, showsList);
   if (offline === true && terminal.isOnScreen) terminal.say('the plan is valid');
-  if (planned !== undefined && code === exitCodes.done && changes.length === 0)
-    terminal.say(planned.unknown[0]?.message ?? noDifference());
+  if (!isPending) sayIfClusterMatches(terminal, comparison);
   return code;
+}
+
+function showDetails(terminal: Terminal, { steps, revocations, drift }: FileComparison): void {
+  showSteps(terminal, steps);
+  for (const name of revocations)
+    terminal.result(`revoke   all certificates of ${quoteIfNeeded(name)}, permanently (not in the plan)`);
+  showDrift(terminal, drift);
+}
+
+function sayNextStep(terminal: Terminal, dir: string, comparison: FileComparison, showsList: boolean): void {
+  if (!showsList) summarize(terminal, dir, comparison);
+  else if (comparison.changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
+}
+
+function sayIfClusterMatches(terminal: Terminal, { planned }: FileComparison): void {
+  if (planned?.changes.length === 0) terminal.say(planned.unknown[0]?.message ?? noDifference());
 }
 
 const noDifference = (): string =>
   `no difference from the running cluster was found; ${command('plan --live')} also compares hosts, passwords and admins`;
 
-function summarize(
-  terminal: Terminal,
-  dir: string,
-  { count, kept }: Record<'count' | 'kept', number>,
-  changes: readonly Change[],
-): void {
+function summarize(terminal: Terminal, dir: string, { steps, kept, revocations, changes }: FileComparison): void {
+  const count = steps.length + revocations.length;
   if (count > 0)
     terminal.say(`${pluralize(count, 'change')}, ${kept} up to date; ${command('apply')} makes the changes`);
   else terminal.say(`no file in ${dir} needs a change`);

@@ -14,6 +14,7 @@ import { readPortalFile } from '../../artifacts/portal.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
+import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { invitedUsersOf, usersOf } from '../../plan/plan.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { portalFolder } from '../../workspace/layout.js';
@@ -85,7 +86,7 @@ const timeoutMs = 30_000;
  * @throws WizardError `files-refused`, `busy` · PkiError
  */
 export async function reconcileUsers(workspace: Workspace): Promise<UserReconcileResult> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir } = workspace;
   const now = workspace.now();
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return notReached;
@@ -93,63 +94,97 @@ export async function reconcileUsers(workspace: Workspace): Promise<UserReconcil
   const { removed } = await readRoster(plan, dir, now);
   const failed = { ...notReached, unchecked: removed.length > 0 };
   if (view.store === undefined) return failed;
-  const applied = (await hasPortal(plan, dir))
-    ? await readPortalFile(join(dir, portalFolder(plan.portal?.member)))
-    : undefined;
+
+  const known: KnownToDir = { view, removed, applied: await readAppliedPortal(workspace) };
+  const outcome = await reconcileStore(workspace, known, now);
+  const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(workspace, view, now);
+  if (outcome === undefined) return { ...failed, revoked, list };
+
+  const missing = findMissingUsers(plan, outcome);
+  return {
+    ...summarizeChanges(outcome),
+    ...summarizeSignIns(plan, known, outcome),
+    reached: true,
+    unchecked: false,
+    missing,
+    unknownToPortal: await unknownToPortal(workspace, view, missing, now),
+    revoked,
+    list,
+  };
+}
+
+/** What the store is compared with, besides the plan. */
+interface KnownToDir {
+  readonly view: PortalView;
+  readonly removed: readonly RemovedUser[];
+  /** The portal's settings as they were last applied. The plan may have later edits. */
+  readonly applied: PortalSettings | undefined;
+}
+
+async function readAppliedPortal({ plan, dir }: Workspace): Promise<PortalSettings | undefined> {
+  if (!(await hasPortal(plan, dir))) return undefined;
+  return readPortalFile(join(dir, portalFolder(plan.portal?.member)));
+}
+
+/** @returns undefined if the store fails to answer */
+async function reconcileStore(
+  workspace: Workspace,
+  { view, removed, applied }: KnownToDir,
+  now: Date,
+): Promise<AccessOutcome | undefined> {
+  const { plan, dir, signal } = workspace;
   const override = {
     removals: byName(await withoutReadmitted(workspace, removed, view, now)),
     groupRoles: applied && (applied.signIn ?? { roles: {} }),
     groupRolesAuthor: currentUsername(),
   };
   const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
-    const outcome = await updateGrants(
-      client,
-      { plan, dir, now, signal: late, override },
-      { level: 'decisions', removals: true },
-    );
-    await resetInheritedPasswords(client, { plan, dir, now, signal: late }, outcome.change, removed);
+    const job = { plan, dir, now, signal: late };
+    const outcome = await updateGrants(client, { ...job, override }, { level: 'decisions', removals: true });
+    await resetInheritedPasswords(client, job, outcome.change, removed);
     return outcome;
   };
-  const outcome = await withRootClient(plan, dir, (client) =>
-    withTimeout(timeoutMs, signal, (late) => reconcile(client, late)),
-  ).catch((error: unknown) => {
+  try {
+    return await withRootClient(plan, dir, (client) =>
+      withTimeout(timeoutMs, signal, (late) => reconcile(client, late)),
+    );
+  } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return undefined;
-  });
-  const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(workspace, view, now);
-  if (outcome === undefined) return { ...failed, revoked, list };
-  const { store, records } = outcome.facts;
-  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  }
+}
+
+const namesOf = (named: readonly { readonly name: string }[]): string[] => [...new Set(named.map(({ name }) => name))];
+
+function findMissingUsers(plan: Plan, { facts: { store } }: AccessOutcome): readonly string[] {
   // A store without users is waiting for `quorate bootstrap`.
-  const missing = store.users.size === 0 ? [] : [...planned].filter((name) => !store.users.has(name));
+  if (store.users.size === 0) return [];
+  return namesOf(usersOf(plan)).filter((name) => !store.users.has(name));
+}
+
+const signInRules = (portal: PortalSettings | undefined) => [portal?.signIn?.roles, portal?.signIn?.blocked];
+
+function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { change, facts }: AccessOutcome) {
+  const planned = new Set(namesOf(usersOf(plan)));
+  const signedIn = change.users.filter(({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined);
   const signedOut = view.renewable.filter(
-    ({ name, account }) => account !== undefined && !planned.has(name) && !records?.has(name),
+    ({ name, account }) => account !== undefined && !planned.has(name) && !facts.records?.has(name),
   );
-  const signInOf = (portal: typeof plan.portal) => [portal?.signIn?.roles, portal?.signIn?.blocked];
-  const signedIn = outcome.change.users.filter(
-    ({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined,
-  );
-  const known = new Set([...signedIn, ...signedOut, ...removed].map(({ name }) => name));
+  const known = new Set(namesOf([...signedIn, ...signedOut, ...removed]));
   return {
-    ...summarize(outcome),
-    reached: true,
-    unchecked: false,
-    missing,
-    unknownToPortal: await unknownToPortal(workspace, view, missing, now),
-    signedOut: [...new Set(signedOut.map(({ name }) => name))],
-    revoked,
-    list,
+    signedOut: namesOf(signedOut),
     unknownBlocked: plan.portal?.signIn?.blocked?.filter((name) => !known.has(name)) ?? [],
-    signInUnapplied: signedIn.length > 0 && !isDeepStrictEqual(signInOf(applied), signInOf(plan.portal)),
+    signInUnapplied: signedIn.length > 0 && !isDeepStrictEqual(signInRules(applied), signInRules(plan.portal)),
     signInOutdated: view.signInOutdated,
   };
 }
 
-function summarize({ change, facts, expired }: AccessOutcome) {
+function summarizeChanges({ change, facts, expired }: AccessOutcome) {
   const steps = flattenPhases(change.phases);
   const changed = new Set(steps.flatMap((step) => ('user' in step ? step.user : [])));
-  const [regrouped, overdue] = [change.decisions, expired].map((events) => new Set(events.map(({ user }) => user)));
-  const others = change.users.filter(({ name }) => changed.has(name) && !overdue?.has(name));
+  const regrouped = new Set(change.decisions.map(({ user }) => user));
+  const overdue = new Set(expired.map(({ user }) => user));
+  const others = change.users.filter(({ name }) => changed.has(name) && !overdue.has(name));
   const signedIn = change.users.flatMap(
     ({ name, claim }) => (claim?.owner === 'sign-in' && facts.records?.get(name)) || [],
   );
@@ -160,7 +195,7 @@ function summarize({ change, facts, expired }: AccessOutcome) {
       claim?.owner === 'plan' && removal !== undefined ? name : [],
     ),
     caughtUp: others.flatMap((user) => (isOfPortal(user) && user.isBehind ? user.name : [])),
-    groupRoles: signedIn.filter(({ name }) => regrouped?.has(name)),
+    groupRoles: signedIn.filter(({ name }) => regrouped.has(name)),
     unknownGroups: signedIn.flatMap(({ name, groups, isStale }) =>
       groups === undefined && isStale !== true ? name : [],
     ),

@@ -31,27 +31,27 @@ const startOfCluster = ({ clusterId, since, at }: BackupStamp, restores: readonl
   Math.max(since, ...restores.filter((each) => each.clusterId === clusterId && each.at <= at).map((each) => each.at));
 
 /** Whether the backup with the later name also has the more recent data, or else why not. */
-function compare(
-  later: BackupFacts,
-  earlier: BackupFacts,
-  restores: readonly PastRestore[],
-  now: Date,
-): 'recent' | 'unknown' | PassOverReason {
-  const { stamp } = later;
+type Verdict = 'recent' | 'unknown' | PassOverReason;
+
+function compare(later: BackupFacts, earlier: BackupFacts, restores: readonly PastRestore[], now: Date): Verdict {
   const isBehind = later.revision < earlier.revision;
-  const restore = restores.findLast(({ at }) => earlier.savedAt < at && at <= later.savedAt);
   if (isBehind && isInFuture(later.savedAt, now)) return 'future-date';
-  if (earlier.stamp !== undefined && stamp?.clusterId !== earlier.stamp.clusterId) {
-    if (stamp === undefined) return isBehind && restore === undefined ? 'lagging-member' : 'unknown';
-    if (startOfCluster(stamp, restores) > startOfCluster(earlier.stamp, restores)) return 'recent';
-    // A restored cluster has the stamp of its snapshot until it writes its own.
-    return restore !== undefined && stamp.at < restore.at ? 'unknown' : 'replaced-cluster';
-  }
-  if (!isBehind) return 'recent';
+  const restore = restores.findLast(({ at }) => earlier.savedAt < at && at <= later.savedAt);
+  if (earlier.stamp === undefined || earlier.stamp.clusterId === later.stamp?.clusterId)
+    return isBehind ? explainLowerRevision(later, earlier, restore) : 'recent';
+  if (later.stamp === undefined) return isBehind && restore === undefined ? 'lagging-member' : 'unknown';
+  if (startOfCluster(later.stamp, restores) > startOfCluster(earlier.stamp, restores)) return 'recent';
+  // A restored cluster has the stamp of its snapshot until it writes its own.
+  return restore !== undefined && later.stamp.at < restore.at ? 'unknown' : 'replaced-cluster';
+}
+
+/** For backups that are not known to be of different clusters. @param restore the last one between them */
+function explainLowerRevision({ stamp }: BackupFacts, earlier: BackupFacts, restore: PastRestore | undefined): Verdict {
+  if (stamp === undefined) return restore === undefined ? 'unknown' : 'recent';
   // A quorum at a later time and a lower revision proves a restore.
-  if (stamp !== undefined && stamp.at > Math.max(earlier.savedAt, earlier.stamp?.at ?? 0)) return 'recent';
-  if (restore !== undefined) return stamp === undefined || stamp.clusterId === restore.clusterId ? 'recent' : 'unknown';
-  return stamp === undefined ? 'unknown' : 'lagging-member';
+  if (stamp.at > Math.max(earlier.savedAt, earlier.stamp?.at ?? 0)) return 'recent';
+  if (restore === undefined) return 'lagging-member';
+  return stamp.clusterId === restore.clusterId ? 'recent' : 'unknown';
 }
 
 /** @param backups the latest name first */

@@ -30,6 +30,7 @@ import {
   moveWithinDir,
   outgoingCaFolders,
   promoteNextCa,
+  type RotationStage,
   readRotationStage,
   rotationReplacesKeys,
   serverCaFolder,
@@ -67,53 +68,97 @@ type RotateOptions = Workspace & RotationRequest;
 export const runCaRotation = (workspace: Workspace, request: RotationRequest): Promise<boolean> =>
   withLock(workspace.dir, workspace, () => takeStages({ ...workspace, ...request }));
 
+/** What a run finds when it begins. */
+interface Outset {
+  readonly stage: RotationStage;
+  /** Whether this run is the first to hear that the keys have leaked. */
+  readonly isNewLeak: boolean;
+  readonly hasLeaked: boolean;
+}
+
 async function takeStages(options: RotateOptions): Promise<boolean> {
-  const { dir, finish, supplied, report } = options;
-  options.runtime.driver.requireOwnMembers('replace their CA');
-  await requireCa(options.plan, dir);
-  await requirePeerDomainKept(options.plan, dir);
+  const { plan, dir, now, runtime, report, finish } = options;
+  runtime.driver.requireOwnMembers('replace their CA');
+  await requireCa(plan, dir);
+  await requirePeerDomainKept(plan, dir);
   await finishCaSwap(dir);
   await resumeRestart(options);
-  const found = await readRotationStage(dir);
-  if (found === 'none' && finish && supplied === undefined && !(await rotationReplacesKeys(dir))) {
-    report.say(`the CA is not being replaced; ${command('cert rotate-ca')} starts that`);
+  const outset = await readOutset(options);
+  const whyNot = await findReasonNotToStart(options, outset);
+  if (whyNot !== undefined) {
+    report.say(whyNot);
     return true;
   }
-  const isNewLeak = options.newKeys && !(await rotationReplacesKeys(dir));
-  const hasLeaked = isNewLeak || (await hasCaMarker(dir, pkiFolder, 'leaked'));
-  if (found === 'none' && !hasLeaked && supplied !== undefined && (await hasCa(dir, pkiFolder, supplied))) {
-    report.say(`${supplied.certificates[0].commonName} is already the CA`);
-    return true;
-  }
-  const needsCa = found === 'both-trusted' ? isNewLeak : found === 'none' || hasLeaked;
-  if (!needsCa) await refuseOtherCa(options, found === 'both-trusted' ? nextPkiFolder : pkiFolder);
-  if (needsCa) await requireKeyTypeSupport(options);
-  const installNextCa = needsCa ? await prepareNextCa(options) : undefined;
-  if (found === 'none') await recordFoundCertificates(options.plan, dir, options.now());
-  if (isNewLeak) await recordLeak(options);
-  if (found === 'old-dropped') {
+
+  const installNextCa = await prepareCaIfNeeded(options, outset);
+  if (outset.stage === 'none') await recordFoundCertificates(plan, dir, now());
+  if (outset.isNewLeak) await recordLeak(options);
+  if (outset.stage === 'old-dropped') {
     await dropCa(options);
-    if (!hasLeaked) return true;
+    if (!outset.hasLeaked) return true;
   }
   // Members cannot wait for --finish with certificates that no client accepts.
   if ((await invalidity(options, await serverCaFolder(dir))) !== undefined) await clearServerCaMarkers(dir);
-  const stage = await readRotationStage(dir);
-  const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
-  if (!kitsExist) {
-    if (installNextCa !== undefined) for (const line of await installAndTest(options, installNextCa)) report.say(line);
-    await activateNext(options);
-  }
+
+  const kitsExist = (await readRotationStage(dir)) === 'leaves-replaced' && !outset.hasLeaked;
+  if (!kitsExist) await introduceNextCa(options, installNextCa);
   const isOldValid = (await validOf(options, await outgoingCaFolders(dir))).length > 0;
   await replaceKits(options, isOldValid);
-  if (isOldValid && !(finish && kitsExist)) return false;
+  const mayFinish = finish && kitsExist;
+  if (isOldValid && !mayFinish) return false;
+
   if (isOldValid) await switchMembers(options);
+  await stopTrustingOldCa(options);
+  return true;
+}
+
+async function readOutset({ dir, newKeys }: RotateOptions): Promise<Outset> {
+  const stage = await readRotationStage(dir);
+  const isNewLeak = newKeys && !(await rotationReplacesKeys(dir));
+  const hasLeaked = isNewLeak || (await hasCaMarker(dir, pkiFolder, 'leaked'));
+  return { stage, isNewLeak, hasLeaked };
+}
+
+async function findReasonNotToStart(
+  { dir, finish, supplied }: RotateOptions,
+  { stage, hasLeaked }: Outset,
+): Promise<string | undefined> {
+  if (stage !== 'none') return undefined;
+  if (finish && supplied === undefined && !(await rotationReplacesKeys(dir)))
+    return `the CA is not being replaced; ${command('cert rotate-ca')} starts that`;
+  if (!hasLeaked && supplied !== undefined && (await hasCa(dir, pkiFolder, supplied)))
+    return `${supplied.certificates[0].commonName} is already the CA`;
+  return undefined;
+}
+
+/** @returns undefined if the rotation in progress keeps its new CA */
+async function prepareCaIfNeeded(
+  options: RotateOptions,
+  { stage, isNewLeak, hasLeaked }: Outset,
+): Promise<InstallNextCa | undefined> {
+  const hasNextCa = stage === 'both-trusted';
+  const needsCa = hasNextCa ? isNewLeak : stage === 'none' || hasLeaked;
+  if (!needsCa) {
+    await refuseOtherCa(options, hasNextCa ? nextPkiFolder : pkiFolder);
+    return undefined;
+  }
+  await requireKeyTypeSupport(options);
+  return prepareNextCa(options);
+}
+
+async function introduceNextCa(options: RotateOptions, install: InstallNextCa | undefined): Promise<void> {
+  const lines = install === undefined ? [] : await installAndTest(options, install);
+  for (const line of lines) options.report.say(line);
+  await activateNext(options);
+}
+
+async function stopTrustingOldCa(options: RotateOptions): Promise<void> {
   // A higher list number lets deploy recognize a copy of DIR from before this step.
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
-  await moveWithinDir(dir, oldPkiFolder, droppedPkiFolder);
+  await moveWithinDir(options.dir, oldPkiFolder, droppedPkiFolder);
   await dropCa(options);
   // The portal's records get the key that has replaced one of another type.
   await options.syncPortal();
-  return true;
 }
 
 /** A CA that fails the test is removed again. A requested one has its only key in DIR, so it is moved back. */

@@ -4,7 +4,14 @@ import { observeAccess } from '../../../access/dir-site.js';
 import { parseAccessDeclaration, printDeclaration, toAccessDeclaration } from '../../../access/export.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { readAccess } from '../../../access/live.js';
-import { buildAccessMatrix, explainPermission as explainAccess, formatRowRoles } from '../../../access/matrix.js';
+import {
+  type AccessMode,
+  buildAccessMatrix,
+  type Explanation,
+  explainPermission as explainAccess,
+  formatRowRoles,
+  type MatrixRow,
+} from '../../../access/matrix.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { matrixPage } from '../../../pages/status-page.js';
@@ -57,17 +64,26 @@ export async function accessExplainCommand(context: Context, given: Options<'acc
     const read = explainAccess(access, user, 'read', keys);
     const write = explainAccess(access, user, 'write', keys);
     if (given.json === true) terminal.json({ user, authIsOn, read, write });
-    else
-      for (const [kind, { allowed, by, missing, others }] of Object.entries({ read, write })) {
-        terminal.result(`${kind}: ${allowed ? terminal.paint('green', 'allowed') : terminal.paint('red', 'denied')}`);
-        for (const { role, permission } of by) terminal.result(`  role ${quoteIfNeeded(role)} grants ${permission}`);
-        for (const keys_ of missing) terminal.result(`  no role of ${quoteIfNeeded(user)} grants ${keys_}`);
-        if (!allowed && others.length > 0)
-          terminal.result(`  roles that grant it: ${others.map(quoteIfNeeded).join(', ')}`);
-      }
+    else {
+      printExplanation(terminal, user, 'read', read);
+      printExplanation(terminal, user, 'write', write);
+    }
     if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');
     return read.allowed || write.allowed ? exitCodes.done : exitCodes.failed;
   });
+}
+
+function printExplanation(
+  terminal: Terminal,
+  user: string,
+  mode: AccessMode,
+  { allowed, by, missing, others }: Explanation,
+): void {
+  const verdict = allowed ? terminal.paint('green', 'allowed') : terminal.paint('red', 'denied');
+  terminal.result(`${mode}: ${verdict}`);
+  for (const { role, permission } of by) terminal.result(`  role ${quoteIfNeeded(role)} grants ${permission}`);
+  for (const keys of missing) terminal.result(`  no role of ${quoteIfNeeded(user)} grants ${keys}`);
+  if (!allowed && others.length > 0) terminal.result(`  roles that grant it: ${others.map(quoteIfNeeded).join(', ')}`);
 }
 
 function unknownUser(user: string, known: readonly string[]): WizardError {
@@ -82,22 +98,26 @@ export async function accessMatrixCommand(context: Context, given: Options<'acce
     const plan = given.endpoints === undefined ? await findPlan(context) : undefined;
     const facts = plan && (await observeAccess(client, plan, context.dir, signal));
     const found = buildAccessMatrix(facts?.store ?? (await readAccess(client, signal)), facts?.log);
-    const users = found.rows.map(({ user, roles, until, rights }) => ({
-      user,
-      roles,
-      ...(until.size > 0 && { until: Object.fromEntries(until) }),
-      may: formatPermissions(rights),
-    }));
     if (typeof given.html === 'string') {
       const page = matrixPage(found, `Permissions on ${client.endpoints.join(', ')}`, now());
       await writeOutput(terminal, given.html, page, publicMode);
-    } else if (given.json === true) terminal.json({ authIsOn, users });
-    else
-      for (const row of found.rows) {
-        const may = formatPermissions(row.rights);
-        terminal.result(`${terminal.paint('bold', quoteIfNeeded(row.user))} (${formatRowRoles(row, quoteIfNeeded)})`);
-        for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
-      }
+    } else if (given.json === true) terminal.json({ authIsOn, users: found.rows.map(rowJson) });
+    else printRows(terminal, found.rows);
     if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');
   });
+}
+
+const rowJson = ({ user, roles, until, rights }: MatrixRow): object => ({
+  user,
+  roles,
+  ...(until.size > 0 && { until: Object.fromEntries(until) }),
+  may: formatPermissions(rights),
+});
+
+function printRows(terminal: Terminal, rows: readonly MatrixRow[]): void {
+  for (const row of rows) {
+    const may = formatPermissions(row.rights);
+    terminal.result(`${terminal.paint('bold', quoteIfNeeded(row.user))} (${formatRowRoles(row, quoteIfNeeded)})`);
+    for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
+  }
 }

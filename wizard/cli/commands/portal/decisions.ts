@@ -1,6 +1,6 @@
 // Commands that list, approve, reject and withdraw invitations and access requests.
 
-import { createPublicKey } from 'node:crypto';
+import { createPublicKey, type KeyObject } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
@@ -18,6 +18,7 @@ import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
+import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
@@ -117,48 +118,89 @@ export async function approvePendingRequest(
 ): Promise<ExitCode> {
   const { terminal, dir } = context;
   const name = given.file;
-  const typedUntil = parseUntilOption(given, context.now());
+  const hasEndDate = parseUntilOption(given, context.now()) !== undefined;
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, name);
-  const { request, key } = waiting;
-  const [role, ...more] = given.role ?? [];
-  if (more.length > 0 || (request === undefined && typedUntil !== undefined))
-    throw usageError(
-      'an approval grants only one role, and --until applies only to access requests',
-      `${command('user grant', name, 'ROLE')} grants more roles`,
-    );
-  if (role !== undefined && role !== rootUserAndRole) requireRole(plan, role);
-  const roles =
-    request === undefined
-      ? (plan.access.users.find((user) => user.name === name)?.roles ?? [])
-      : [role ?? request.role];
-  const publicKey = key === undefined ? undefined : createPublicKey(key);
-  const spoken = publicKey && shortFingerprint(publicKey);
+  const role = parseApprovedRole(plan, given, waiting, hasEndDate);
+  const roles = rolesAfterApproval(plan, waiting, role);
+  const publicKey = waiting.key === undefined ? undefined : createPublicKey(waiting.key);
   const until = await reviewRequest(context, plan, waiting, given);
-  const granted = `the role ${roles.join()}${until === undefined ? '' : ` ${formatGrantExpiry(until)}`}`;
-  if (publicKey === undefined) await confirmRoleRequest(context, given, `Give ${name} ${granted}?`);
-  else {
-    terminal.say(`fingerprint: ${spoken} (ask the user by phone whether it is the same)`);
-    await confirmKeyFingerprint(context, given, { publicKey, where: `the request of ${name}` }, roles);
-  }
+  const approval: Approval = { waiting, roles, until, publicKey };
+  await confirmApproval(context, given, approval);
+
   const terms = {
     offered: plan.portal?.requests?.roles ?? [],
     role,
     until: until && new Date(parseExpiry(until)).toISOString(),
   };
   await withDecisionContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
+
+  const workspace = openWorkspace(context, plan);
   // The approval of a key alone grants no role.
-  const probes = request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
-  const verifications = await probeMembers({ ...context, plan }, probes);
+  const probes = waiting.request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
+  const verifications = await probeMembers(workspace, probes);
+  const spoken = publicKey && shortFingerprint(publicKey);
   if (given.json === true)
     terminal.json({ name, roles, spoken, until: terms.until, verifications: verificationsJson(verifications) });
-  else if (request === undefined) terminal.done(`approved the key of ${name}, who now gets a certificate`);
-  else {
-    terminal.say(`approved: ${name} has ${granted}${key === undefined ? '' : ', and now gets a certificate'}`);
-    printAccess(context, (await observeUserAccess(openWorkspace(context, plan), [name]))?.of(name));
-    if (until !== undefined) await explainGrantExpiry(openWorkspace(context, plan));
-  }
+  else await printApproval(context, workspace, approval);
   return reportVerifications(terminal, verifications);
+}
+
+interface Approval {
+  readonly waiting: InvitationWithId;
+  readonly roles: readonly string[];
+  readonly until: string | undefined;
+  /** Undefined if a user who has a certificate asks for another role. */
+  readonly publicKey: KeyObject | undefined;
+}
+
+/** The role that replaces the requested one. @throws WizardError `usage`, `answer-refused` */
+function parseApprovedRole(
+  plan: Plan,
+  given: Options<'user approve'>,
+  { name, request }: InvitationWithId,
+  hasEndDate: boolean,
+): string | undefined {
+  const [role, ...more] = given.role ?? [];
+  if (more.length > 0 || (request === undefined && hasEndDate))
+    throw usageError(
+      'an approval grants only one role, and --until applies only to access requests',
+      `${command('user grant', name, 'ROLE')} grants more roles`,
+    );
+  if (role !== undefined && role !== rootUserAndRole) requireRole(plan, role);
+  return role;
+}
+
+function rolesAfterApproval(
+  plan: Plan,
+  { name, request }: InvitationWithId,
+  role: string | undefined,
+): readonly string[] {
+  if (request !== undefined) return [role ?? request.role];
+  return plan.access.users.find((user) => user.name === name)?.roles ?? [];
+}
+
+function describeGrant({ roles, until }: Approval): string {
+  const end = until === undefined ? '' : ` ${formatGrantExpiry(until)}`;
+  return `the role ${roles.join()}${end}`;
+}
+
+async function confirmApproval(context: Context, given: Options<'user approve'>, approval: Approval): Promise<void> {
+  const { waiting, roles, publicKey } = approval;
+  if (publicKey === undefined)
+    return confirmRoleRequest(context, given, `Give ${waiting.name} ${describeGrant(approval)}?`);
+  context.terminal.say(`fingerprint: ${shortFingerprint(publicKey)} (ask the user by phone whether it is the same)`);
+  await confirmKeyFingerprint(context, given, { publicKey, where: `the request of ${waiting.name}` }, roles);
+}
+
+async function printApproval(context: Context, workspace: Workspace, approval: Approval): Promise<void> {
+  const { terminal } = context;
+  const { name, request, key } = approval.waiting;
+  if (request === undefined) return terminal.done(`approved the key of ${name}, who now gets a certificate`);
+  const certificate = key === undefined ? '' : ', and now gets a certificate';
+  terminal.say(`approved: ${name} has ${describeGrant(approval)}${certificate}`);
+  printAccess(context, (await observeUserAccess(workspace, [name]))?.of(name));
+  if (approval.until !== undefined) await explainGrantExpiry(workspace);
 }
 
 /** `quorate user reject` */

@@ -9,12 +9,14 @@ import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
-import type { Plan } from '../../../plan/plan.js';
+import type { Plan, PortalSettings } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import {
   addPortal,
   type CreatedInvitation,
   checkInvitees,
+  type Invitations,
+  type Invitee,
   invite as inviteUsers,
   parseLinkLifetime,
 } from '../../../portal/invite.js';
@@ -30,10 +32,22 @@ import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 import { chooseInvitees } from './invitees.js';
 
-const linksOf = (contact: PortalEndpoint, { id }: CreatedInvitation) => ({
-  link: portalLink(contact, `/join/${id}`),
-  terminal: joinCommandLine(contact, id),
-});
+/** What each user is sent. It is also the JSON of the command. */
+const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitations, approve: boolean) =>
+  invited.map(({ id, name, roles, until, code }) => ({
+    name,
+    roles,
+    until,
+    code,
+    link: portalLink(contact, `/join/${id}`),
+    terminal: joinCommandLine(contact, id),
+    ends: ends.toISOString(),
+    approve,
+    fingerprint: contact.fingerprint,
+    authIsOn,
+  }));
+
+type Links = ReturnType<typeof linksOf>;
 
 /** An invitation with roles looks like that of a new user, but adds a device to an existing one. */
 function warnOfNamesake({ terminal }: Context, before: Plan, { name, devices }: CreatedInvitation): void {
@@ -62,73 +76,99 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const isGuided = terminal.interactive && terminal.isOnScreen && given.yes !== true && given.json !== true;
   const invitees = await chooseInvitees(context, given, isGuided);
   const before = await previewPlanEdit(dir, (text) => text);
-  // A rejected invitation must not add or start a portal.
-  if (before.portal === undefined || isGuided) await checkInvitees(dir, invitees, context.now());
-  const starter = isGuided ? await import('./offer.js') : undefined;
-  const plan = await addPortal(context, before.portal === undefined ? await starter?.placeNewPortal(before) : {});
-  const { portal } = plan;
-  if (portal === undefined) throw new Error('the plan has no portal');
-  await starter?.offerToStartPortal(context, plan, portal);
+  const { plan, portal } = await ensurePortal(context, before, invitees, isGuided);
+
   const approve = given.approve === true;
-  const { invited, ends, authIsOn, complete, hasPortalAnswered } = await inviteUsers(context, {
-    invitees,
-    lifeMs,
-    approve,
-  });
-  const isRunning = hasPortalAnswered || (await isPortalRunning(plan, context));
+  const invitations = await inviteUsers(context, { invitees, lifeMs, approve });
+  const isRunning = invitations.hasPortalAnswered || (await isPortalRunning(plan, context));
   if (!isRunning)
     terminal.warn(
-      `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, context.dir))}`,
+      `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, dir))}`,
     );
-  if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
-  if (!complete) terminal.warn(portalUnreachableWarning());
-  const observed = await observeUserAccess(
-    await reopenWorkspace(context),
-    invited.map(({ name }) => name),
-  );
-  const access = invited.flatMap(({ name }) => observed?.of(name) ?? []);
+  if (!invitations.authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
+  if (!invitations.complete) terminal.warn(portalUnreachableWarning());
+  const access = await checkResultingAccess(context, before, invitees, invitations);
+
+  const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
+  const links = linksOf(contact, invitations, approve);
+  if (given.json === true) return terminal.json(given.from === undefined ? links[0] : { invitations: links });
+  printLinks(context, given, links, access, contact);
+  sayWhichWereReplaced(context, invitations);
+  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(openWorkspace(context, plan));
+  explainBrowserWarning(context, given, contact);
+  if (terminal.isOnScreen && isRunning) await explainReach(terminal, contact);
+}
+
+/** Adds a portal to a plan without one. A guided user is offered to start it. */
+async function ensurePortal(
+  context: Context,
+  before: Plan,
+  invitees: readonly Invitee[],
+  isGuided: boolean,
+): Promise<{ readonly plan: Plan; readonly portal: PortalSettings }> {
+  const isNew = before.portal === undefined;
+  // A rejected invitation must not add or start a portal.
+  if (isNew || isGuided) await checkInvitees(context.dir, invitees, context.now());
+  const guide = isGuided ? await import('./offer.js') : undefined;
+  const plan = await addPortal(context, isNew ? await guide?.placeNewPortal(before) : {});
+  const { portal } = plan;
+  if (portal === undefined) throw new Error('the plan has no portal');
+  await guide?.offerToStartPortal(context, plan, portal);
+  return { plan, portal };
+}
+
+/** Warns where an invitation with roles gives more access than it seems to. @returns what the invited users can do */
+async function checkResultingAccess(
+  context: Context,
+  before: Plan,
+  invitees: readonly Invitee[],
+  { invited }: Invitations,
+): Promise<readonly UserAccess[]> {
+  const names = invited.map(({ name }) => name);
+  const observed = await observeUserAccess(await reopenWorkspace(context), names);
   const withRoles = new Set(invitees.flatMap(({ name, roles }) => (roles.length > 0 ? name : [])));
   for (const each of invited.filter(({ name }) => withRoles.has(name))) {
     warnOfNamesake(context, before, each);
     warnOfKeptRoles(context, observed?.of(each.name));
   }
-  const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
-  const common = { ends: ends.toISOString(), approve, fingerprint: contact.fingerprint, authIsOn };
-  const results = invited.map((each) => ({
-    name: each.name,
-    roles: each.roles,
-    until: each.until,
-    code: each.code,
-    ...linksOf(contact, each),
-    ...common,
-  }));
-  const [first] = results;
-  if (given.json === true) return terminal.json(given.from === undefined ? first : { invitations: results });
-  if (given.from === undefined && first !== undefined) {
+  return names.flatMap((name) => observed?.of(name) ?? []);
+}
+
+/** Prints one invitation as text, and those of a file as CSV. */
+function printLinks(
+  context: Context,
+  { from }: Options<'invite'>,
+  links: Links,
+  access: readonly UserAccess[],
+  contact: PortalEndpoint,
+): void {
+  const { terminal } = context;
+  const [first] = links;
+  if (from === undefined && first !== undefined) {
     printInvitation(terminal, first, access[0], contact);
-  } else {
-    terminal.bytes(
-      toCsv(
-        results.map((each) => ({
-          ...each,
-          roles: each.roles.join(', '),
-          lastDay: each.until && formatEndDate(each.until),
-        })),
-        ['name', 'roles', 'link', 'code', 'ends', 'until', 'lastDay'],
-      ),
-    );
-    terminal.say(
-      `invited ${pluralize(results.length, 'user')}; send each the link, and share the code over a separate channel`,
-    );
-    terminal.say('in the list, "ends" is when the link expires, and "lastDay" the last day of access');
-    printInvitedAccess(context, access);
+    return;
   }
+  const rows = links.map((each) => ({
+    ...each,
+    roles: each.roles.join(', '),
+    lastDay: each.until && formatEndDate(each.until),
+  }));
+  terminal.bytes(toCsv(rows, ['name', 'roles', 'link', 'code', 'ends', 'until', 'lastDay']));
+  terminal.say(
+    `invited ${pluralize(links.length, 'user')}; send each the link, and share the code over a separate channel`,
+  );
+  terminal.say('in the list, "ends" is when the link expires, and "lastDay" the last day of access');
+  printInvitedAccess(context, access);
+}
+
+function sayWhichWereReplaced({ terminal }: Context, { invited }: Invitations): void {
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);
   if (replaced.length > 0) terminal.say(`the earlier link no longer works for: ${replaced.join(', ')}`);
-  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(openWorkspace(context, plan));
-  if (contact.pin !== undefined && (given.from !== undefined || !terminal.isBrief))
+}
+
+function explainBrowserWarning({ terminal }: Context, { from }: Options<'invite'>, contact: PortalEndpoint): void {
+  if (contact.pin !== undefined && (from !== undefined || !terminal.isBrief))
     terminal.say(
       `browsers warn of the portal's certificate, unless they know the CA; its SHA-256 fingerprint must be\n${contact.fingerprint}`,
     );
-  if (terminal.isOnScreen && isRunning) await explainReach(terminal, contact);
 }

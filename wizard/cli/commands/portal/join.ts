@@ -27,62 +27,84 @@ const maxClockMinutes = 5;
 
 const isWindows = process.platform === 'win32';
 
+type OpenedInvitation = EnrolmentOffer & { readonly id: string };
+
 export async function joinCommand(context: Context, given: Options<'join'>): Promise<void> {
-  const { terminal, signal } = context;
-  const link = given.link;
-  const target = parseInvitationLink(link) ?? parsePortalAddress(link);
-  if (target === undefined)
-    throw usageError(
-      `${quoteValue(link)} is not the link of an invitation`,
-      'put it in quotes, and copy the whole link, including the part after #',
-    );
+  const { terminal } = context;
+  const target = parseLink(given.link);
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
+
   const offer = await openInvitation(context, given, target);
-  const { id, name, cluster, access, days, ticket, at, used, renewable, lastRequest } = offer;
+  const { name, cluster, access } = offer;
   const isGuided = isRunByPerson(context, given);
   const folder = resolve(given.out ?? (isGuided ? await chooseKitFolder(cluster, name, target) : name));
-  if (used === true && !(await hasPendingKey(folder, name)))
+  if (offer.used === true && !(await hasPendingKey(folder, name)))
     throw new WizardError('not-invited', 'this invitation was used already', {
       hint: 'ask the administrator for a new invitation',
     });
+  printOffer(context, offer);
+  warnOfWrongClock(context, offer);
+
+  const kit = await fetchKit(context, given, target, offer, folder);
+  const connected = await testConnection(context, folder, cluster);
+  if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
+  else terminal.result(folder);
+
+  const validity = pluralize(offer.days, 'day');
+  const isRenewable = offer.renewable !== false;
+  const isScheduled = isGuided && isRenewable && (await offerRenewal(context, folder, validity));
+  terminal.done(`${isScheduled ? 'it renews automatically' : `valid for ${validity}`}; next:`);
+  terminal.sayCommands(firstCommands(kit, folder));
+  await explainMissingClient(terminal);
+  if (isRenewable) explainRenewal(terminal, folder, isScheduled);
+  else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
+}
+
+/** @throws WizardError `usage` */
+function parseLink(link: string): PortalAddress {
+  const target = parseInvitationLink(link) ?? parsePortalAddress(link);
+  if (target !== undefined) return target;
+  throw usageError(
+    `${quoteValue(link)} is not the link of an invitation`,
+    'put it in quotes, and copy the whole link, including the part after #',
+  );
+}
+
+function printOffer({ terminal }: Context, { name, cluster, access, lastRequest }: EnrolmentOffer): void {
   terminal.say(`you get access to ${cluster} as ${name}:`);
   for (const line of access) terminal.say(`  ${line}`);
   if (lastRequest !== undefined) terminal.say(lastRequest);
-  const minutes = Math.round((context.now().getTime() - Date.parse(at)) / 60_000);
+}
+
+function warnOfWrongClock({ terminal, now }: Context, { at }: EnrolmentOffer): void {
+  const minutes = Math.round((now().getTime() - Date.parse(at)) / 60_000);
+  const direction = minutes > 0 ? 'ahead' : 'behind';
   if (Math.abs(minutes) >= maxClockMinutes)
     terminal.warn(
-      `the clock of this machine is ${Math.abs(minutes)} minutes ${minutes > 0 ? 'ahead' : 'behind'}; correct it, or the certificate may not work`,
+      `the clock of this machine is ${Math.abs(minutes)} minutes ${direction}; correct it, or the certificate may not work`,
     );
+}
+
+/** Writes the kit to `folder`, and says what becomes of an earlier one there. */
+async function fetchKit(
+  { terminal, signal }: Context,
+  { device = hostname() }: Options<'join'>,
+  target: PortalAddress,
+  { id, name, ticket }: OpenedInvitation,
+  folder: string,
+): ReturnType<typeof joinCluster> {
   const waiting = (fingerprint: string): void =>
     terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
   const replaces = await pathExists(join(folder, `${name}.crt`));
   const earlierDevice = await readDeviceId(folder, name);
-  const kit = await joinCluster({
-    target,
-    id,
-    proof: { ticket },
-    name,
-    device: given.device ?? hostname(),
-    folder,
-    signal,
-    waiting,
-  });
+  const kit = await joinCluster({ target, id, proof: { ticket }, name, device, folder, signal, waiting });
   await settle(folder);
   if (replaces) terminal.say('replaced your earlier kit');
   if (earlierDevice !== undefined && earlierDevice !== (await readDeviceId(folder, name))) {
     terminal.warn('copies of the earlier kit keep working and renewing, unless its device is revoked');
     terminal.hint(`ask an administrator to run: ${withoutCaller(() => command('device revoke', earlierDevice))}`);
   }
-  const connected = await testConnection(context, folder, cluster);
-  if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
-  else terminal.result(folder);
-  const validity = pluralize(days, 'day');
-  const isScheduled = isGuided && renewable !== false && (await offerRenewal(context, folder, validity));
-  terminal.done(`${isScheduled ? 'it renews automatically' : `valid for ${validity}`}; next:`);
-  terminal.sayCommands(firstCommands(kit, folder));
-  await explainMissingClient(terminal);
-  if (renewable !== false) explainRenewal(terminal, folder, isScheduled);
-  else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
+  return kit;
 }
 
 /** Scripts expect the folder ./NAME and no questions, also if they are started at a terminal. */
@@ -128,7 +150,7 @@ async function openInvitation(
   context: Context,
   given: Options<'join'>,
   target: PortalAddress,
-): Promise<EnrolmentOffer & { readonly id: string }> {
+): Promise<OpenedInvitation> {
   const isTyped = 'id' in target && context.terminal.interactive && (given.codeFd ?? given.codeEnv) === undefined;
   for (let attempt = 1; ; attempt += 1) {
     const { id, code } = await invitationOf(context, given, target);

@@ -35,50 +35,86 @@ function warnOfExtraAccess(context: Context, { user, store }: AddedUser, access:
   if (store.reached && !store.authIsOn) context.terminal.warn(authDisabledWarning(user.name));
 }
 
+/** The files for packed kits, by user. */
+type Packs = ReadonlyMap<string, string>;
+
 export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<ExitCode> {
-  const { terminal, dir } = context;
+  const { terminal } = context;
   const newRole = await newRoleOf(context, given);
   const roles =
     newRole === undefined ? await rolesOf(context, given, true) : [...new Set([...(given.role ?? []), newRole.name])];
-  const names = [...new Set(given.names)];
   const until = parseUntilOption(given, context.now());
-  const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
-  const validity = given.longLived === true ? { longLived: true } : {};
-  const [first, ...more] = names.map(
-    (name): User => ({ name, roles, ...ends, ...validity, password: given.password === true }),
-  );
-  if (first === undefined) throw usageError('the name of the user is missing');
+  const users = usersToAdd(given, roles, until);
+  const names = users.map(({ name }) => name);
   await requirePlanFile(context);
   const packs = packsOf(names, given);
-  // Checked before anything is changed.
-  for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
-  const added = await addUsers(context, [first, ...more], newRole);
+  await requireUnusedFiles(packs);
+
+  const added = await addUsers(context, users, newRole);
+  const [{ plan, store }] = added;
+  const workspace = openWorkspace(context, plan);
   const [access, verifications] = await Promise.all([
-    added[0].store.reached ? observeUserAccess(openWorkspace(context, added[0].plan), names) : undefined,
+    store.reached ? observeUserAccess(workspace, names) : undefined,
     verifyAddedUsers(context, added),
   ]);
   for (const each of added) warnOfExtraAccess(context, each, access);
-  if (until !== undefined) await explainGrantExpiry(openWorkspace(context, added[0].plan));
-  const passphrases =
-    packs.size === 0
-      ? []
-      : await (await import('../../../operations/users/kit-archive.js')).writePackedKits(dir, packs);
-  const isAlone = more.length === 0;
+  if (until !== undefined) await explainGrantExpiry(workspace);
+  const passphrases = await packKits(context, packs);
+
+  const isAlone = added.length === 1;
   if (given.json === true) {
-    const users = added.map((each) => ({ ...addedJson(context, each, access), packed: packs.get(each.user.name) }));
-    terminal.json({ ...(isAlone ? users[0] : { users }), verifications: verificationsJson(verifications) });
-  } else {
-    for (const file of packs.values()) terminal.result(terminal.path(file));
-    for (const each of added) sayAdded(context, each, access);
-  }
-  for (const [name, passphrase] of passphrases)
-    terminal.say(`passphrase of ${isAlone ? 'the packed kit' : `${name}.kit`}: ${passphrase}`);
-  if (packs.size > 0) terminal.say('it is shown only once and not stored: send it separately from the file');
+    const each = added.map((one) => ({ ...addedJson(context, one, access), packed: packs.get(one.user.name) }));
+    terminal.json({ ...(isAlone ? each[0] : { users: each }), verifications: verificationsJson(verifications) });
+  } else printAdded(context, added, access, packs);
+  sayPassphrases(context, passphrases, isAlone);
   if (given.json !== true) sayHowToHandOut(context, packs, isAlone);
   return reportVerifications(context.report, verifications);
 }
 
-function sayHowToHandOut({ terminal }: Context, packs: ReadonlyMap<string, string>, isAlone: boolean): void {
+/** @throws WizardError `usage` */
+function usersToAdd(
+  given: Options<'user add'>,
+  roles: readonly string[],
+  until: string | undefined,
+): readonly [User, ...User[]] {
+  const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
+  const validity = given.longLived === true ? { longLived: true } : {};
+  const userOf = (name: string): User => ({ name, roles, ...ends, ...validity, password: given.password === true });
+  const [first, ...more] = [...new Set(given.names)].map(userOf);
+  if (first === undefined) throw usageError('the name of the user is missing');
+  return [first, ...more];
+}
+
+/** Call it before anything is changed. @throws PkiError `file-exists` */
+async function requireUnusedFiles(packs: Packs): Promise<void> {
+  for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
+}
+
+/** @returns the passphrases, by user */
+async function packKits({ dir }: Context, packs: Packs): Promise<ReadonlyMap<string, string>> {
+  if (packs.size === 0) return new Map();
+  const { writePackedKits } = await import('../../../operations/users/kit-archive.js');
+  return writePackedKits(dir, packs);
+}
+
+function printAdded(
+  context: Context,
+  added: readonly AddedUser[],
+  access: AccessOfUsers | undefined,
+  packs: Packs,
+): void {
+  const { terminal } = context;
+  for (const file of packs.values()) terminal.result(terminal.path(file));
+  for (const each of added) sayAdded(context, each, access);
+}
+
+function sayPassphrases({ terminal }: Context, passphrases: ReadonlyMap<string, string>, isAlone: boolean): void {
+  for (const [name, passphrase] of passphrases)
+    terminal.say(`passphrase of ${isAlone ? 'the packed kit' : `${name}.kit`}: ${passphrase}`);
+  if (passphrases.size > 0) terminal.say('it is shown only once and not stored: send it separately from the file');
+}
+
+function sayHowToHandOut({ terminal }: Context, packs: Packs, isAlone: boolean): void {
   for (const [name, file] of packs)
     terminal.say(`${isAlone ? 'the user' : name} then runs: quorate user kit ${quoteShellIfNeeded(basename(file))}`);
   if (packs.size > 0) return;
@@ -86,8 +122,8 @@ function sayHowToHandOut({ terminal }: Context, packs: ReadonlyMap<string, strin
   terminal.detail('to avoid sending a key, let users create it themselves: quorate user request');
 }
 
-/** The files for packed kits, by user: `--pack` is the file of one user, or the folder for several. */
-function packsOf(names: readonly string[], { pack }: Options<'user add'>): ReadonlyMap<string, string> {
+/** `--pack` is the file of one user, or the folder for several. */
+function packsOf(names: readonly string[], { pack }: Options<'user add'>): Packs {
   if (typeof pack !== 'string') return new Map();
   return new Map(names.map((name) => [name, names.length === 1 ? resolve(pack) : resolve(pack, `${name}.kit`)]));
 }

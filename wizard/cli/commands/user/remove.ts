@@ -1,8 +1,8 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
 import { formatKey } from '../../../access/format-keys.js';
+import type { PortalView } from '../../../access/records/synchronize.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
-import { engineFor } from '../../../engine/engines.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { validUserCertificates } from '../../../operations/credentials/certificates.js';
@@ -11,62 +11,38 @@ import { portalUnreachableWarning } from '../../../operations/credentials/reconc
 import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
+import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
-import { openWorkspace } from '../../../workspace.js';
+import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { requireConfirmation } from '../confirm.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import { readPlan } from '../plan-file.js';
+import { readWorkspace } from '../plan-file.js';
 
 export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {
   const { terminal, dir } = context;
-  const now = context.now();
-  const name = given.name;
-  const plan = await readPlan(context);
+  const { name } = given;
+  const workspace = await readWorkspace(context);
   requireRemovableName(name);
-  const user = { name, plan };
-  const { store: records, history } = await synchronizePortal(plan, dir, now);
-  const hasLedger = !(await needsCaImport(plan, dir));
-  const { length: certificates } = hasLedger
-    ? await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now))
-    : [];
-  const isDeclared = usersOf(plan).some((user) => user.name === name);
-  if (!isDeclared && certificates === 0 && !records?.people.some((each) => each.name === name))
-    terminal.say(`${name} is not in the plan and has no valid certificate; checking the store`);
-  const revoking =
-    certificates === 0 ? '' : ` and revoke ${certificates === 1 ? 'the certificate' : `${certificates} certificates`}`;
-  if (!engineFor(plan).closesRevokedConnections && runtimeFor(plan).driver.control === 'processes')
-    terminal.say(`to close the open watches of ${name}, this restarts the members one at a time`);
-  await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
-  const removal = await removeUser(openWorkspace(context, plan), name);
-  const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
-  const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
-  const { complete, stillWorks, verifications, uploadFailure } = removal;
-  const admittedBy = membersOf(verifications.filter(isRefuted));
-  const tried = { admittedBy, stillWorks, verifications: verificationsJson(verifications) };
-  if (given.json === true)
-    terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, ...tried });
-  else {
-    if (store === 'removed' && admittedBy.length === 0)
-      terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
-    (store === 'removed' ? terminal.detail : terminal.say)(
-      revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
-    );
-    for (const line of await lines(name, dir, removal)) terminal.say(line);
-  }
+  const view = await synchronizePortal(workspace.plan, dir, context.now());
+  await review(context, given, workspace, view);
+
+  const removal = await removeUser(workspace, name);
+  const { store, complete, stillWorks, verifications, uploadFailure, leasesError } = removal;
+  if (given.json === true) terminal.json(removalJson(name, removal));
+  else await printRemoval(context, name, removal);
   if (leasesError !== undefined) {
     terminal.warn(`leases of ${name} may remain, but could not be listed: ${leasesError}`);
     terminal.hint('etcdctl lease list shows all leases');
   }
-  const hadOnlyKit =
-    kitUsersOf(plan).some((each) => each.name === name) &&
-    !history.some((each) => each.user === name && each.kind === 'invited');
-  if (!complete && !hadOnlyKit) terminal.warn(portalUnreachableWarning());
+  if (!complete && !hadOnlyKit(workspace.plan, view, name)) terminal.warn(portalUnreachableWarning());
+
+  // A restart is no use without the revocation list, so it is not offered then.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
   if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, asking, removal.plan, [name]);
   if (typeof store !== 'string') {
@@ -76,6 +52,63 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   const code = reportVerifications(context.report, verifications);
   if (uploadFailure !== undefined) throw uploadFailure;
   return code;
+}
+
+/** Says what the removal involves, and asks for confirmation. */
+async function review(
+  context: Context,
+  given: Options<'user remove'>,
+  workspace: Workspace,
+  { store }: PortalView,
+): Promise<void> {
+  const { plan, engine, runtime, report } = workspace;
+  const { name } = given;
+  const certificates = await countValidCertificates(workspace, name);
+  const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
+  if (!isKnown && certificates === 0)
+    report.say(`${name} is not in the plan and has no valid certificate; checking the store`);
+  if (!engine.closesRevokedConnections && runtime.driver.control === 'processes')
+    report.say(`to close the open watches of ${name}, this restarts the members one at a time`);
+  const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
+  const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
+  await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
+}
+
+async function countValidCertificates({ plan, dir, now }: Workspace, name: string): Promise<number> {
+  if (await needsCaImport(plan, dir)) return 0;
+  return withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()).length);
+}
+
+/** Such a user has no certificate that only the portal knows. */
+const hadOnlyKit = (plan: Plan, { history }: PortalView, name: string): boolean =>
+  kitUsersOf(plan).some((user) => user.name === name) &&
+  !history.some(({ user, kind }) => user === name && kind === 'invited');
+
+const admittedBy = ({ verifications }: UserRemoval): readonly string[] => membersOf(verifications.filter(isRefuted));
+
+const removalJson = (name: string, removal: UserRemoval): object => ({
+  name,
+  revoked: removal.revoked,
+  refusedLater: removal.later,
+  store: removal.store,
+  watchesEnded: removal.watchesEnded,
+  kit: removal.kit,
+  leases: removal.leases.map(leaseJson),
+  leasesUnseen: removal.leasesUnseen,
+  leasesError: removal.leasesError,
+  admittedBy: admittedBy(removal),
+  stillWorks: removal.stillWorks,
+  verifications: verificationsJson(removal.verifications),
+});
+
+async function printRemoval({ terminal, dir }: Context, name: string, removal: UserRemoval): Promise<void> {
+  const { store, revoked } = removal;
+  if (store === 'removed' && admittedBy(removal).length === 0)
+    terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
+  const serials = revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`;
+  if (store === 'removed') terminal.detail(serials);
+  else terminal.say(serials);
+  for (const line of await lines(name, dir, removal)) terminal.say(line);
 }
 
 const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): string =>

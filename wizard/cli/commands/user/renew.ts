@@ -25,7 +25,8 @@ export async function userRenewCommand(context: Context, given: Options<'user re
     const target = given.portal === undefined ? portal : parsePortalAddress(given.portal);
     if (target === undefined) throw usageError('--portal is not the address of a portal', 'it begins with https://');
     if (given.reload !== undefined) await saveReloadCommand(folder, given.reload);
-    return renewHere(context, folder, target, given.watch === true);
+    await (given.watch === true ? keepRenewed : renewOnce)(context, folder, target);
+    return exitCodes.done;
   }
   if ((given.watch ?? given.reload ?? given.portal) !== undefined)
     throw usageError(
@@ -54,27 +55,32 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   return exitCodes.done;
 }
 
+async function renewOnce({ terminal }: Context, folder: string, portal: PortalAddress): Promise<void> {
+  const { notAfter, access } = await renewKit(folder, portal);
+  terminal.done(`${folder} is valid until ${notAfter.toISOString()}`);
+  for (const line of access) terminal.say(`  ${line.replace(/\p{C}/gu, '')}`);
+  await runReloadCommand(folder);
+}
+
 const hourMs = 3_600_000;
 
-/** @param watch renews whenever it is due, until a signal is received */
-async function renewHere(context: Context, folder: string, portal: PortalAddress, watch: boolean): Promise<ExitCode> {
-  const { terminal, signal, now } = context;
-  for (;;) {
-    try {
-      if (!watch || (await renewalTimeOf(folder)) <= now()) {
-        const { notAfter, access } = await renewKit(folder, portal);
-        terminal.done(`${folder} is valid until ${notAfter.toISOString()}`);
-        for (const line of access) terminal.say(`  ${line.replace(/\p{C}/gu, '')}`);
-        await runReloadCommand(folder);
-      } else if (await isReloadDue(folder)) await runReloadCommand(folder);
-    } catch (error) {
-      // Retry while the portal is down or the reload command fails, but fail immediately if the user was removed.
-      if (!watch || !(error instanceof WizardError) || !['not-running', 'unverified'].includes(error.code)) throw error;
-      terminal.say(`${error.message}; trying again in an hour`);
-      if (error.hint !== undefined) terminal.hint(error.hint);
-    }
-    if (!watch) return exitCodes.done;
+/** Renews whenever it is due, until a signal is received. */
+async function keepRenewed(context: Context, folder: string, portal: PortalAddress): Promise<void> {
+  const { signal } = context;
+  do {
+    await renewIfDue(context, folder, portal).catch((error: unknown) => announceRetry(context, error));
     await delay(hourMs, undefined, { signal }).catch(() => undefined);
-    if (signal.aborted) return exitCodes.done;
-  }
+  } while (!signal.aborted);
+}
+
+async function renewIfDue(context: Context, folder: string, portal: PortalAddress): Promise<void> {
+  if ((await renewalTimeOf(folder)) <= context.now()) await renewOnce(context, folder, portal);
+  else if (await isReloadDue(folder)) await runReloadCommand(folder);
+}
+
+/** A portal that is down, or a reload command that fails, may recover. Other errors are thrown, as for a removed user. */
+function announceRetry({ terminal }: Context, error: unknown): void {
+  if (!(error instanceof WizardError) || !['not-running', 'unverified'].includes(error.code)) throw error;
+  terminal.say(`${error.message}; trying again in an hour`);
+  if (error.hint !== undefined) terminal.hint(error.hint);
 }

@@ -34,39 +34,53 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const user =
     listedUsers(plan, report.users, await namesWithPassword(plan, dir, now))[0] ??
     refuseUnknown(plan, view, given.name);
-  const { name, roles, key, failingSince } = user;
+  const { name, roles } = user;
   const devices = view.devices.filter((each) => each.user === name);
-  const certificates = await withDirLedger({ dir }, (ledger) =>
+  const certificates = await readCertificatesJson(dir, name, now);
+  const permissions = effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name);
+  const may = formatPermissions(permissions);
+  const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
+  const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
+  const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
+  const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
+  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
+
+  const rolesHeld = rolesText(user, report.unknown === undefined) || 'no role';
+  terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesHeld}`);
+  const lines = [
+    ...(may.length === 0 ? ['no permissions'] : may),
+    ...endedRoleLines(user, view),
+    ...keyLines(user),
+    ...(credentials.length === 0 ? ['no valid credentials'] : credentials.map(describeCredential)),
+    storeWords(store, user),
+  ];
+  for (const line of lines) terminal.result(`  ${line}`);
+}
+
+const readCertificatesJson = (dir: string, name: string, now: Date): Promise<readonly object[]> =>
+  withDirLedger({ dir }, (ledger) =>
     [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
       serial: entry.serial,
       state: stateOf(entry, now),
       validUntil: entry.notAfter,
     })),
   );
-  const may = formatPermissions(
-    effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name),
-  );
-  const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
-  const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
-  const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
-  const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
-  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
-  terminal.result(
-    `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,
-  );
-  for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
-  const lost = accessLog(view.history).users.get(name)?.lastLost;
-  if (roles.length === 0 && lost?.to !== undefined) {
-    const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
-    terminal.result(`  the role ${quoteIfNeeded(lost.role)} ended ${formatEndDate(end)}`);
-  }
-  if (key === 'unknown') terminal.result('  not in the plan');
-  else terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
+
+/** For a user without roles: when the last one ended. */
+function endedRoleLines({ name, roles }: ListedUser, { history }: PortalView): readonly string[] {
+  const lost = accessLog(history).users.get(name)?.lastLost;
+  if (roles.length > 0 || lost?.to === undefined) return [];
+  const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
+  return [`the role ${quoteIfNeeded(lost.role)} ended ${formatEndDate(end)}`];
+}
+
+/** Who has the key, and whether its renewal is at risk. */
+function keyLines({ key, failingSince }: ListedUser): readonly string[] {
+  const place = key === 'here' ? 'in the client kit' : 'kept by the user';
+  const lines = [key === 'unknown' ? 'not in the plan' : `private key: ${place}`];
   if (failingSince !== undefined)
-    terminal.result(`  the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
-  if (credentials.length === 0) terminal.result('  no valid credentials');
-  for (const credential of credentials) terminal.result(`  ${describeCredential(credential)}`);
-  terminal.result(`  ${storeWords(store, user)}`);
+    lines.push(`the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
+  return lines;
 }
 
 /** @throws WizardError `answer-refused` */

@@ -26,33 +26,44 @@ export interface BackupState {
 /** `upload` is for the latest backup on this host. */
 export type BackupStep = 'save' | 'save-and-upload' | 'upload' | 'none';
 
+/** Whether a backup from this time is of this cluster, and makes another one unnecessary. */
+type IsRecent = (time: number) => boolean;
+
 /**
  * Every host keeps a recent backup, but while there is a leader, only its host uploads one.
  * After a failed upload only the upload is repeated, because more snapshots would rotate out good backups.
  */
 export function nextBackupStep(state: BackupState, now: Date): BackupStep {
-  const { everyHours, role, revision, clusterSince, goodTimes, ownTimes, forUpload, leaderless } = state;
+  const { everyHours, role, clusterSince, goodTimes, ownTimes, leaderless } = state;
   // The names of backups have whole seconds.
   const since = isInFuture(clusterSince, now) ? 0 : clusterSince - (clusterSince % 1000);
   // Half an hour less, because the timer's delay varies.
-  const isRecent = (time: number): boolean =>
+  const isRecent: IsRecent = (time) =>
     time >= since && !isInFuture(time, now) && now.getTime() - time < (everyHours - 0.5) * hourMs;
-  const [latest = 0] = ownTimes;
-  const isLatestLeaderless = leaderless?.savedAt === latest;
 
-  if (role === 'leaderless') {
-    // The data of an isolated member does not change, so one backup of it is enough.
-    if (isLatestLeaderless && (leaderless.revision === revision || isRecent(latest)))
-      return leaderless.isUploaded ? 'none' : 'upload';
-    if (leaderless !== undefined && ownTimes.includes(leaderless.savedAt) && isRecent(leaderless.savedAt))
-      return 'none';
-    if (isRecent(latest) && goodTimes.includes(latest)) return 'none';
-    return isRecent(latest) && latest === forUpload ? 'upload' : 'save-and-upload';
-  }
-  if (role === 'leader' && !goodTimes.some(isRecent)) {
-    // Another host may have just saved one in a shared folder.
-    const isCurrent = latest === forUpload || now.getTime() - latest < hourMs;
-    return isRecent(latest) && isCurrent && !isLatestLeaderless ? 'upload' : 'save-and-upload';
-  }
+  if (role === 'leaderless') return stepWithoutLeader(state, isRecent);
+  if (role === 'leader' && !goodTimes.some(isRecent)) return stepForDueUpload(state, isRecent, now);
   return ownTimes.some((time) => time !== leaderless?.savedAt && isRecent(time)) ? 'none' : 'save';
+}
+
+function stepWithoutLeader(
+  { revision, goodTimes, ownTimes, forUpload, leaderless }: BackupState,
+  isRecent: IsRecent,
+): BackupStep {
+  const [latest = 0] = ownTimes;
+  // The data of an isolated member does not change, so one backup of it is enough.
+  if (leaderless?.savedAt === latest && (leaderless.revision === revision || isRecent(latest)))
+    return leaderless.isUploaded ? 'none' : 'upload';
+  if (leaderless !== undefined && ownTimes.includes(leaderless.savedAt) && isRecent(leaderless.savedAt)) return 'none';
+  if (!isRecent(latest)) return 'save-and-upload';
+  if (goodTimes.includes(latest)) return 'none';
+  return latest === forUpload ? 'upload' : 'save-and-upload';
+}
+
+function stepForDueUpload({ ownTimes, forUpload, leaderless }: BackupState, isRecent: IsRecent, now: Date): BackupStep {
+  const [latest = 0] = ownTimes;
+  // Another host may have just saved one in a shared folder.
+  const isCurrent = latest === forUpload || now.getTime() - latest < hourMs;
+  const hadLeader = leaderless?.savedAt !== latest;
+  return isRecent(latest) && isCurrent && hadLeader ? 'upload' : 'save-and-upload';
 }

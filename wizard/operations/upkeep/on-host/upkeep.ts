@@ -1,7 +1,6 @@
 // The upkeep that a timer runs on each member's host. Every host saves backups. Only the leader's host uploads them and
 // maintains the store, so these tasks never overlap, and any host may be down.
 
-import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -16,12 +15,15 @@ import {
   readCertificate,
   readClientFiles,
   readText,
-  renewalTime,
   replaceFile,
 } from '#pki';
 import { enforceEndDates } from '../../../access/end-dates.js';
-import { caAnnouncementTime, dueTime } from '../../../certificates/due.js';
-import { defragmentSequentially, isLeader, respondingMembers } from '../../../client/maintenance.js';
+import {
+  defragmentSequentially,
+  type EndpointStatus,
+  isLeader,
+  respondingMembers,
+} from '../../../client/maintenance.js';
 import {
   lastBackupTime,
   readUpkeepReports,
@@ -30,8 +32,6 @@ import {
 } from '../../../client/upkeep-reports.js';
 import { otherEndpoints } from '../../../doctor/members.js';
 import { isFragmented } from '../../../doctor/metrics.js';
-import { WizardError } from '../../../errors/errors.js';
-import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import type { HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { successfulResults } from '../../../util/concurrent.js';
 import { formatMegabytes } from '../../../util/format.js';
@@ -39,7 +39,8 @@ import type { Session } from '../../../workspace/session.js';
 import { uploadDirCopy } from '../backups.js';
 import { compactOldHistory } from '../compact.js';
 import { failOnAlarm } from '../defragment.js';
-import { backUpOnHost, goodBackup, newestBackupTime } from './backup.js';
+import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.js';
+import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.js';
 import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.js';
 
 const exporterFolder = '/var/lib/prometheus/node-exporter';
@@ -51,11 +52,9 @@ export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
   failed(error: unknown): void;
 }
 
-async function defragment(
-  job: HostUpkeepJob,
-  local: EtcdClient,
-  connect: (endpoints: string[]) => EtcdClient,
-): Promise<void> {
+type Connect = (endpoints: string[]) => EtcdClient;
+
+async function defragment(job: HostUpkeepJob, local: EtcdClient, connect: Connect): Promise<void> {
   const { signal, did } = job;
   const client = connect([...local.endpoints, ...(await otherEndpoints(local, signal))]);
   const work = async (): Promise<void> => {
@@ -111,69 +110,48 @@ async function readSettledStatus(client: EtcdClient, endpoint: string, signal: A
   return client.status(endpoint, { signal });
 }
 
+/** One run of the timer. */
+interface HostRun extends HostUpkeepJob {
+  readonly errors: readonly string[];
+  /** Records the failure of a task, so that the others still run. */
+  readonly attempt: <Result>(task: Promise<Result>) => Promise<Result | undefined>;
+}
+
+/** This host's member, if it responds and votes. */
+interface Voter extends EndpointStatus {
+  readonly client: EtcdClient;
+  /** The last report of each host. */
+  readonly reports: readonly UpkeepReport[];
+}
+
+function beginRun(job: HostUpkeepJob): HostRun {
+  const errors: string[] = [];
+  const recordFailure = (error: unknown): undefined => {
+    job.signal.throwIfAborted();
+    errors.push(error instanceof Error ? error.message : String(error));
+    job.failed(error);
+  };
+  return { ...job, errors, attempt: (task) => task.catch(recordFailure) };
+}
+
 /** Runs all tasks; a failure in one does not stop the others. @returns whether all succeeded */
 export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
-  const { installation, settings, signal, now, did } = job;
-  const { cluster, member, endpoint } = installation;
-  const errors: string[] = [];
-  const attempt = <Result>(task: Promise<Result>): Promise<Result | undefined> =>
-    task.catch((error: unknown) => {
-      signal.throwIfAborted();
-      errors.push(error instanceof Error ? error.message : String(error));
-      job.failed(error);
-      return undefined;
-    });
+  const run = beginRun(job);
+  const { installation, settings, signal, now, did, errors, attempt } = run;
+  const { cluster, endpoint } = installation;
   const authority = (await attempt(readHostAuthority(installation))) ?? '';
   const site = { dir: settings.stateFolder, signal, now, did, cluster, authority, backups: settings.backups };
   await ensureFolder(site.dir);
-  const certificates = new Map<string, Certificate>();
-  for (const [name, path] of Object.entries(certificatePaths(installation)))
-    certificates.set(name, await readCertificate(path));
-  await attempt(checkExpiry(certificates, now()));
-  const ca = await attempt(readHostCa(installation));
-  if (ca !== undefined) {
-    certificates.set('ca', ca);
-    await attempt(announceCaExpiry(job, ca));
-  }
+  const certificates = await checkCertificates(run);
   await attempt(checkFreeSpace(installation.dataFolder));
 
   const tls = await readClientFiles(installation.client ?? {});
-  const connect = (endpoints: string[]): EtcdClient => EtcdClient.connect({ endpoints, tls });
+  const connect: Connect = (endpoints) => EtcdClient.connect({ endpoints, tls });
   const client = connect([endpoint]);
   try {
-    const status = await attempt(readSettledStatus(client, endpoint, signal));
-    const own = status && !status.learner ? { endpoint, status } : undefined;
-    const reports = (own && (await readUpkeepReports(client, cluster, signal).catch(() => undefined))) ?? [];
-    const report = async ({ header, alarms }: MemberStatus): Promise<void> => {
-      // The off-site backups of a host that was replaced still exist.
-      const inherited = reports.filter((each) => each.member === member && settings.backups.command !== undefined);
-      const time = (await goodBackup.read(site.dir)) ?? lastBackupTime(inherited);
-      const newest = await newestBackupTime(site);
-      const next: UpkeepReport = {
-        member,
-        memberId: formatHexId(header.memberId),
-        ...(time !== undefined && { backupAt: new Date(time).toISOString() }),
-        ...(newest !== undefined && { newestAt: new Date(newest).toISOString() }),
-        errors: [...errors],
-      };
-      // Write only changes, so that an idle store stays idle. A full store rejects writes.
-      if (reports.some((each) => isDeepStrictEqual(each, next)) || alarms.length > 0) return;
-      await writeUpkeepReport(client, cluster, next, signal);
-    };
-    const leads = own !== undefined && isLeader(own);
-    if (leads) await attempt(revokeExpiredRoles(job, client));
-    if (own !== undefined) {
-      await attempt(backUpOnHost(site, client, own.status, leads ? (lastBackupTime(reports) ?? 0) : 0));
-      // Without a leader, every host uploads what it has: it may be the last copy.
-      if (leads || own.status.leader === 0n) await attempt(uploadDirCopy(site, settings.dirCopy));
-    }
-    if (leads) {
-      if (!settings.keepHistory) await attempt(compactOldHistory(client, site));
-      await attempt(defragment(job, client, connect));
-      await attempt(failOnAlarm(client, signal));
-    }
-    if (own !== undefined && own.status.leader !== 0n) await attempt(report(own.status));
-    const backupAt = Math.max(lastBackupTime(reports) ?? 0, (await goodBackup.read(site.dir)) ?? 0);
+    const voter = await observeVoter(run, client);
+    if (voter !== undefined) await runStoreTasks(run, site, voter, connect);
+    const backupAt = Math.max(lastBackupTime(voter?.reports ?? []) ?? 0, (await goodBackup.read(site.dir)) ?? 0);
     await attempt(writeMetrics(job, certificates, backupAt, errors.length));
   } finally {
     client.close();
@@ -181,26 +159,64 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   return errors.length === 0;
 }
 
-async function checkFreeSpace(folder: string): Promise<void> {
-  const { bavail, bsize } = await statfs(folder);
-  if (bavail * bsize >= lowDiskBytes) return;
-  throw new WizardError('files-refused', describeLowDisk(bavail * bsize), { hint: `free some space in ${folder}` });
+async function observeVoter(
+  { installation, signal, attempt }: HostRun,
+  client: EtcdClient,
+): Promise<Voter | undefined> {
+  const { cluster, endpoint } = installation;
+  const status = await attempt(readSettledStatus(client, endpoint, signal));
+  if (status === undefined || status.learner) return undefined;
+  const reports = await readUpkeepReports(client, cluster, signal).catch(() => undefined);
+  return { endpoint, status, client, reports: reports ?? [] };
 }
 
-/** Reports expiring certificates, which upkeep on the machine with DIR should have renewed long before. */
-async function checkExpiry(certificates: ReadonlyMap<string, Certificate>, now: Date): Promise<void> {
-  const due = [...certificates].filter(([, certificate]) => now >= renewalTime(certificate));
-  if (due.length === 0) return;
-  const what = due
-    .map(([name, { notAfter }]) => `the ${name} certificate expires ${notAfter.toISOString()}`)
-    .join('; ');
-  throw new WizardError('key-elsewhere', what, { hint: 'on the machine with DIR: quorate upkeep' });
+async function runStoreTasks(run: HostRun, site: HostBackupContext, voter: Voter, connect: Connect): Promise<void> {
+  const { settings, signal, attempt } = run;
+  const { client, status, reports } = voter;
+  const leads = isLeader(voter);
+  const hasLeader = status.leader !== 0n;
+  if (leads) await attempt(revokeExpiredRoles(run, client));
+  await attempt(backUpOnHost(site, client, status, leads ? (lastBackupTime(reports) ?? 0) : 0));
+  // Without a leader, every host uploads what it has: it may be the last copy.
+  if (leads || !hasLeader) await attempt(uploadDirCopy(site, settings.dirCopy));
+  if (leads) {
+    if (!settings.keepHistory) await attempt(compactOldHistory(client, site));
+    await attempt(defragment(run, client, connect));
+    await attempt(failOnAlarm(client, signal));
+  }
+  if (hasLeader) await attempt(publishReport(run, site, voter));
 }
 
-/** Logs it for a year, and fails once the CA is due. */
-async function announceCaExpiry({ now, did }: HostUpkeepJob, ca: Certificate): Promise<void> {
-  const what = `the CA expires ${ca.notAfter.toISOString()}, and the cluster stops then`;
-  const hint = 'on the machine with DIR: quorate cert rotate-ca';
-  if (now() >= dueTime('ca', ca)) throw new WizardError('rotation', what, { hint });
-  if (now() >= caAnnouncementTime(ca)) did(`${what}; ${hint}`);
+async function publishReport(
+  { installation: { cluster, member }, settings, signal, errors }: HostRun,
+  site: HostBackupContext,
+  { client, status, reports }: Voter,
+): Promise<void> {
+  // The off-site backups of a host that was replaced still exist.
+  const inherited = reports.filter((each) => each.member === member && settings.backups.command !== undefined);
+  const time = (await goodBackup.read(site.dir)) ?? lastBackupTime(inherited);
+  const newest = await newestBackupTime(site);
+  const next: UpkeepReport = {
+    member,
+    memberId: formatHexId(status.header.memberId),
+    ...(time !== undefined && { backupAt: new Date(time).toISOString() }),
+    ...(newest !== undefined && { newestAt: new Date(newest).toISOString() }),
+    errors: [...errors],
+  };
+  // Write only changes, so that an idle store stays idle. A full store rejects writes.
+  if (reports.some((each) => isDeepStrictEqual(each, next)) || status.alarms.length > 0) return;
+  await writeUpkeepReport(client, cluster, next, signal);
+}
+
+/** @returns the host's certificates by name, with the CA's */
+async function checkCertificates(run: HostRun): Promise<ReadonlyMap<string, Certificate>> {
+  const { installation, now, attempt } = run;
+  const certificates = new Map<string, Certificate>();
+  for (const [name, path] of Object.entries(certificatePaths(installation)))
+    certificates.set(name, await readCertificate(path));
+  await attempt(checkExpiry(certificates, now()));
+  const ca = await attempt(readHostCa(installation));
+  if (ca === undefined) return certificates;
+  await attempt(announceCaExpiry(ca, now(), run.did));
+  return certificates.set('ca', ca);
 }
