@@ -20,7 +20,8 @@ import { median } from './figures.js';
 import { run, secondsOf } from './processes.js';
 import { measure, type Section, sectionOf } from './section.js';
 
-const [days, validDays] = [365, 7];
+const days = 365;
+const validDays = 7;
 
 const command = (dir: string, ...args: readonly string[]) => run(process.execPath, [quorate, ...args, '--dir', dir]);
 
@@ -35,7 +36,8 @@ async function recordYear(dir: string, names: readonly string[]): Promise<void> 
   });
   const connection = await portal.connection();
   portal.connection = async () => connection;
-  const [today, events] = [now.getTime(), [] as NewAccessEvent[]];
+  const today = now.getTime();
+  const events = [] as NewAccessEvent[];
   const keys = names.map(() => createPublicKey(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey));
   for (let age = validDays - 1; age >= 0; age -= 1) {
     await mapConcurrent([...keys.entries()], async ([n, key]) => {

@@ -73,7 +73,8 @@ async function serve(server: ApiServer, { pids }: Cluster, objects: number, minu
   const watchSeconds = minutes * 60 + 600;
   const query = `watch=1&timeoutSeconds=${watchSeconds}&resourceVersion=${await listAll(server, objects)}`;
   const watch = await send(server, `${maps}?${query}`, { as: 'PartialObjectMetadata', timeoutMs: watchSeconds * 1000 });
-  let [events, failed] = [0, 0];
+  let events = 0;
+  let failed = 0;
   createInterface(watch)
     .on('error', () => {})
     .on('line', (line) => {

@@ -19,7 +19,8 @@ export async function measureLarge(clusters: readonly Cluster[], keys: number, r
   const filled = await measure(clusters, 1, {
     [`${count} keys of 256 bytes`]: async (cluster) => {
       const { seconds } = await fill(cluster);
-      const [{ now, peak }, { state, log }] = [memoryMegabytes(cluster.pids), fileMegabytes(cluster)];
+      const { now, peak } = memoryMegabytes(cluster.pids);
+      const { state, log } = fileMegabytes(cluster);
       return {
         'filled in s': seconds,
         'member MB': now,

@@ -19,7 +19,9 @@ const { values: options } = parseArgs({
     rounds: { type: 'string', default: '5' },
   },
 });
-const [certificates, revoked, rounds] = [Number(options.certificates), Number(options.revoked), Number(options.rounds)];
+const certificates = Number(options.certificates);
+const revoked = Number(options.revoked);
+const rounds = Number(options.rounds);
 const plan = 'version: 1\ncluster: { name: bench, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';
 const dayMs = 86_400_000;
 
@@ -120,7 +122,8 @@ const measureCommand = async (dir: string, ...args: readonly string[]): Promise<
   median(await repeated(() => run(process.execPath, [quorate, ...args, '--dir', dir])));
 
 async function measure(folder: string): Promise<void> {
-  const [few, many] = [await begin(join(folder, 'few')), await begin(join(folder, 'many'))];
+  const few = await begin(join(folder, 'few'));
+  const many = await begin(join(folder, 'many'));
   const { raw } = new X509Certificate(few.authority.certificate.pem);
   say(`writing ${certificates} entries`);
   let serials: string[] = [];

@@ -50,7 +50,8 @@ async function requestLoad(options: RequestOptions): Promise<LoadResult> {
   const clients = await connectClients(options);
   const latencies: number[] = [];
   const requestsMax = options.requests ?? Number.POSITIVE_INFINITY;
-  const [start, cpuBefore] = [performance.now(), cpuSeconds([process.pid])];
+  const start = performance.now();
+  const cpuBefore = cpuSeconds([process.pid]);
   let end = start + options.seconds * 1000;
   if (options.compacting) {
     compact(options).then(() => {
@@ -104,7 +105,8 @@ async function steadyLoad(options: SteadyOptions): Promise<LoadResult> {
   ];
   const latencies: number[] = [];
   const all: Promise<void>[] = [];
-  const [start, cpuBefore] = [performance.now(), cpuSeconds([process.pid])];
+  const start = performance.now();
+  const cpuBefore = cpuSeconds([process.pid]);
   for (let n = 0; n < options.seconds * putsPerSecond; n++) {
     const due = start + (n * 1000) / putsPerSecond;
     await delay(Math.max(0, due - performance.now()));

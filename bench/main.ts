@@ -59,7 +59,8 @@ const { values: options } = parseArgs({
   },
 });
 
-const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
+const rounds = Number(options.rounds);
+const seconds = Number(options.seconds);
 const sustainedMinutes = Number(options.minutes ?? 5);
 const words = options.loads.split(',');
 const isChosen = (name: string): boolean => words.some((word) => name.startsWith(word));

@@ -87,7 +87,8 @@ async function measureTransfer(): Promise<void> {
     network.onMessages(() => {});
     return { network, peer: { ...self, urls: network.addresses.map(({ text }) => text) } };
   };
-  const [sender, receiver] = [await open(1n), await open(2n)];
+  const sender = await open(1n);
+  const receiver = await open(2n);
   sender.network.setPeers([receiver.peer]);
   receiver.network.setPeers([sender.peer]);
   receiver.network.onSnapshot(async () => {});

@@ -9,7 +9,9 @@ import { measure, type Section, sectionOf } from './section.js';
 
 // Measures access management and `doctor` with as many users and roles as in a large company.
 
-const [users, roles, permissions] = [1_000, 500, 10_000];
+const users = 1_000;
+const roles = 500;
+const permissions = 10_000;
 
 function declaration(): string {
   const lines = (count: number, line: (n: number) => string): string =>

@@ -30,7 +30,8 @@ export async function probe(
 ): Promise<Probed> {
   const latenciesMs: number[] = [];
   const sent: Promise<unknown>[] = [];
-  let [lastSuccess, maxGapMs] = [performance.now(), 0];
+  let lastSuccess = performance.now();
+  let maxGapMs = 0;
   const send = async (): Promise<void> => {
     const began = performance.now();
     await ask(session, request);
@@ -60,7 +61,9 @@ export async function withMembers(cluster: Cluster, work: (members: Members) => 
   const sessions = await connectAll(cluster.access, 3);
   const memberAt = (offset: number): Connected => {
     const n = (leader + offset) % 3;
-    const [session, endpoint, pid] = [sessions[n], cluster.access.endpoints[n], cluster.pids[n]];
+    const session = sessions[n];
+    const endpoint = cluster.access.endpoints[n];
+    const pid = cluster.pids[n];
     if (session === undefined || endpoint === undefined || pid === undefined) throw new Error('there is no leader');
     return { session, endpoint, pid };
   };

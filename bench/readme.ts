@@ -17,8 +17,10 @@ export function conditions(): string {
 /** Replaces the tables of one section, if the page has a place for it. */
 export function writeTables(section: string, tables: string): void {
   const page = readFileSync(file, 'utf8');
-  const [begin, end] = [`<!-- ${section} -->`, `<!-- end of ${section} -->`];
-  const [from, to] = [page.indexOf(begin), page.indexOf(end)];
+  const begin = `<!-- ${section} -->`;
+  const end = `<!-- end of ${section} -->`;
+  const from = page.indexOf(begin);
+  const to = page.indexOf(end);
   if (from < 0 || to < from) return;
   writeFileSync(file, `${page.slice(0, from + begin.length)}\n\n${tables}\n\n${page.slice(to)}`);
 }

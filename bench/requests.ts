@@ -39,7 +39,8 @@ const from = (key: Buffer) => ({ key, rangeEnd: Buffer.from('bench0'), serializa
 function txn(key: Buffer): Request {
   const { CompareTarget, CompareResult } = etcdserverpb.Compare;
   const compare = { key, target: CompareTarget.VERSION, result: CompareResult.GREATER, version: -1 };
-  const [success, failure] = [[{ requestPut: { key, value } }], [{ requestRange: { key } }]];
+  const success = [{ requestPut: { key, value } }];
+  const failure = [{ requestRange: { key } }];
   return requestOf('KV/Txn', etcdserverpb.TxnRequest.encode({ compare: [compare], success, failure }));
 }
 

@@ -28,7 +28,9 @@ export interface WatchResult {
   readonly toldMegabytes: number;
 }
 
-const [connections, streams, putsPerSecond] = [10, 100, 100];
+const connections = 10;
+const streams = 100;
+const putsPerSecond = 100;
 const watchersPerStream = { shared: 1, own: 100 };
 const prefix = 'watched/';
 const deliveryMs = 10_000;
@@ -56,7 +58,8 @@ export async function watchLoad(options: WatchOptions): Promise<WatchResult> {
   const deadline = performance.now() + deliveryMs;
   while (latencies.length < deliveries && performance.now() < deadline) await delay(10);
   if (latencies.length !== deliveries) throw new Error(`${latencies.length} of ${deliveries} events arrived`);
-  const [p50Ms, p99Ms] = [percentile(latencies, 0.5), percentile(latencies, 0.99)];
+  const p50Ms = percentile(latencies, 0.5);
+  const p99Ms = percentile(latencies, 0.99);
   return { deliveries, p50Ms, p99Ms, restMegabytes, watchedMegabytes, toldMegabytes: megabytes() };
 }
 

@@ -85,7 +85,8 @@ async function capturePortal(browser: Browser): Promise<void> {
     for await (const text of portal.stderr.iterator({ destroyOnReturn: false }))
       if (String(text).includes(url.slice(0, -1))) break;
     const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1000, height: 600 } });
-    const [user, admin] = [await context.newPage(), await context.newPage()];
+    const user = await context.newPage();
+    const admin = await context.newPage();
     await user.goto(url);
     await user.getByRole('link', { name: 'Request access' }).click();
     await user.getByLabel('User name').fill('ann');

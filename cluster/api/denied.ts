@@ -40,7 +40,8 @@ export class DeniedRequests {
   add({ time, user: name, remote, method: path, what, reason }: Rejection): void {
     const distinct = new Map([...rangesIn(what)].map((range) => [`${range.key} ${range.end}`, range]));
     const ranges = [...distinct.values()].slice(0, maxRanges);
-    const [user, method] = [name?.slice(0, maxTextLength), path.slice(0, maxTextLength)];
+    const user = name?.slice(0, maxTextLength);
+    const method = path.slice(0, maxTextLength);
     const id = JSON.stringify([user, method, ranges, reason]);
     const count = (this.#entries.get(id)?.count ?? 0) + 1;
     this.#entries.delete(id);

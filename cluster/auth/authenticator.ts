@@ -87,7 +87,8 @@ export class Authenticator {
       throw new ClusterError('invalid-auth-token', 'the token is invalid or has expired');
     }
     if (caller.authRevision === auth.revision) return caller;
-    const [seen, { revision }] = [caller.authRevision, auth];
+    const seen = caller.authRevision;
+    const { revision } = auth;
     const message = `the token was issued at auth revision ${seen}, but users or roles have changed up to revision ${revision}`;
     throw new ClusterError('auth-old-revision', message, { seen, revision });
   }

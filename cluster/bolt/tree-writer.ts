@@ -124,7 +124,8 @@ const bytesOf = ({ key, value }: Element): number => elementBytes + key.length +
 function encodePage(id: number, kind: number, elements: readonly Element[], bytes: number): Buffer {
   const page = Buffer.allocUnsafe(bytes);
   writePageHeader(page, { id, kind, count: elements.length, overflow: 0 });
-  let [at, data] = [pageHeaderBytes, pageHeaderBytes + elementBytes * elements.length];
+  let at = pageHeaderBytes;
+  let data = pageHeaderBytes + elementBytes * elements.length;
   for (const { key, value, number } of elements) {
     if (kind === pageKinds.leaf) {
       page.writeUInt32LE(number, at);

@@ -101,7 +101,8 @@ export class TreeReader {
   }
 
   #isMet(id: number): boolean {
-    const [byte, bit] = [id >>> 3, 1 << (id & 7)];
+    const byte = id >>> 3;
+    const bit = 1 << (id & 7);
     const met = ((this.#met[byte] ?? 0) & bit) !== 0;
     this.#met[byte] = (this.#met[byte] ?? 0) | bit;
     return met;

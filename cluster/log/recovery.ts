@@ -65,7 +65,9 @@ async function readHeads(disk: Disk, paths: readonly string[], files: DiskFile[]
 }
 
 async function recoverContent(folder: string, pieces: readonly Piece[], ahead: Preallocation): Promise<LogContents> {
-  const [first, last, before] = [pieces[0], pieces.at(-1), pieces.at(-2)];
+  const first = pieces[0];
+  const last = pieces.at(-1);
+  const before = pieces.at(-2);
   if (first === undefined || last === undefined)
     throw new ClusterError('data-dir-refused', `${folder} contains no log`, { folder });
   const replay = new LogReplay(first.head);

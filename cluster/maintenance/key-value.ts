@@ -36,7 +36,8 @@ export function decodeRevision(
   const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
   const tombstone = bytes.length === revisionBytes + 1 && bytes[revisionBytes] === tombstoneMark;
   if ((bytes.length !== revisionBytes && !tombstone) || bytes[8] !== separator) return undefined;
-  const [main, sub] = [Number(bytes.readBigUInt64BE(0)), Number(bytes.readBigUInt64BE(9))];
+  const main = Number(bytes.readBigUInt64BE(0));
+  const sub = Number(bytes.readBigUInt64BE(9));
   // Our change numbers have 32 bits, which exceeds any transaction.
   if (!Number.isSafeInteger(main) || sub >= two32 - 1) return undefined;
   return { changeId: { main: revision(main), sub }, tombstone };

@@ -71,7 +71,8 @@ export class SnapshotReader {
     }
     const sha256 = hash.digest();
     if (file.hasDigest && !sha256.equals(file.read(end, digestBytes))) {
-      const [said, is] = [file.read(end, digestBytes).toString('hex'), sha256.toString('hex')];
+      const said = file.read(end, digestBytes).toString('hex');
+      const is = sha256.toString('hex');
       throw this.damaged(`its SHA-256 is ${is}, but should be ${said}: it was changed after it was created`);
     }
     return { sha256: sha256.toString('hex'), missing: !file.hasDigest };
@@ -87,7 +88,8 @@ export class SnapshotReader {
     const finished = this.#revisionOf(metaKeys.finished);
     const scheduled = this.#revisionOf(metaKeys.scheduled);
     if (finished === undefined && scheduled === undefined) return { compacted: undefined, swept: revision(0) };
-    const [swept, compacted] = [finished ?? revision(0), revision(Math.max(finished ?? 0, scheduled ?? 0))];
+    const swept = finished ?? revision(0);
+    const compacted = revision(Math.max(finished ?? 0, scheduled ?? 0));
     return { compacted, swept };
   }
 
@@ -98,7 +100,8 @@ export class SnapshotReader {
 
   /** Visits each row without allocating its bytes, which `visit` must not keep. @throws ClusterError cancelled */
   async scan(bucket: string, visit: (row: Row) => void, signal?: AbortSignal): Promise<void> {
-    let [rows, bytes] = [0, 0];
+    let rows = 0;
+    let bytes = 0;
     for (const row of this.file.scan(bucket)) {
       visit(row);
       rows += 1;
@@ -201,7 +204,8 @@ export async function snapshotStatus(path: string, reading: SnapshotReadOptions 
     const { missing } = await snapshot.digest(reading);
     const { file, version } = snapshot;
     const { revision, keys } = await countKeys(snapshot, reading);
-    let [hash, rows] = [0, 0];
+    let hash = 0;
+    let rows = 0;
     const add = ([key, value]: Row): void => {
       hash = crc32c(value, crc32c(key, hash));
       rows += 1;

@@ -61,7 +61,8 @@ export async function restoreInitialMembers(
  * log-damaged
  */
 export function checkLogCoversApplied(log: Log, appliedIndex: number, dir: DataDir): void {
-  const [last, known] = [log.lastIndex(), Math.max(appliedIndex, log.hardState().commit)];
+  const last = log.lastIndex();
+  const known = Math.max(appliedIndex, log.hardState().commit);
   if (known <= last) return;
   const what = `the end of the log in ${dir.log} is missing: its last entry is ${last}, but entry ${known} existed`;
   const hint = 'do not repair the files; go back to the latest snapshot: quorate snapshot restore FILE';

@@ -29,7 +29,9 @@ export function addInterval(set: Interval[], { from, to }: Interval): void {
   if (to !== undefined && from >= to) return;
   const position = firstEndingAfter(set, from);
   const first = set[position - 1]?.to === from ? position - 1 : position;
-  let [low, high, after] = [from, to, first];
+  let low = from;
+  let high = to;
+  let after = first;
   for (let next = set[after]; next !== undefined && !before(high, next.from); next = set[++after]) {
     if (next.from < low) low = next.from;
     if (before(high, next.to)) high = next.to;

@@ -90,7 +90,8 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
       return { kind, from, to, term, prevIndex, prevTerm, entries, commit: indexOf(fields.commit) };
     }
     case 'append-reply': {
-      const [hintIndex, hintTerm] = [indexOf(fields.hintIndex), termOf(fields.hintTerm)];
+      const hintIndex = indexOf(fields.hintIndex);
+      const hintTerm = termOf(fields.hintTerm);
       return { kind, from, to, term, rejected, index: indexOf(fields.index), hintIndex, hintTerm };
     }
     case 'commit':
@@ -104,12 +105,14 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
       return { kind, from, to, term, context, index: indexOf(fields.index) };
     case 'vote':
     case 'pre-vote': {
-      const [lastIndex, lastTerm] = [indexOf(fields.lastIndex), termOf(fields.lastTerm)];
+      const lastIndex = indexOf(fields.lastIndex);
+      const lastTerm = termOf(fields.lastTerm);
       return { kind, from, to, term, lastIndex, lastTerm, transfer: fields.transfer ?? false };
     }
     case 'vote-reply':
     case 'pre-vote-reply': {
-      const [commit, commitTerm] = [indexOf(fields.commit), termOf(fields.commitTerm)];
+      const commit = indexOf(fields.commit);
+      const commitTerm = termOf(fields.commitTerm);
       return { kind, from, to, term, rejected, commit, commitTerm };
     }
     case 'snapshot':

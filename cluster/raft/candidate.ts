@@ -94,7 +94,8 @@ export class Candidate implements RoleBehaviour {
    */
   #request(to: MemberId): void {
     const { id: from, log, outbox, term: current } = this.#core;
-    const [lastIndex, lastTerm] = [log.lastIndex(), log.lastTerm()];
+    const lastIndex = log.lastIndex();
+    const lastTerm = log.lastTerm();
     const transfer = this.#cause === 'transfer';
     if (this.#ballot === 'vote') {
       outbox.sendAfterDurable({ kind: 'vote', from, to, term: current, lastIndex, lastTerm, transfer });

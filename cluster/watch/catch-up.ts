@@ -147,7 +147,9 @@ export class UnsyncedWatchers {
 
   #collect(start: Revision, readers: ReadonlySet<Watcher>, { changesMax, bytesMax }: CatchUpBatchLimits): Slice {
     const { history } = this.#options;
-    let [work, bytes, end] = [0, 0, start];
+    let work = 0;
+    let bytes = 0;
+    let end = start;
     for (const event of history.changes(start)) {
       if (event.revision > end && (work >= changesMax || bytes >= bytesMax)) return { end, work };
       end = event.revision;

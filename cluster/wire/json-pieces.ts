@@ -58,7 +58,8 @@ function convertRun(
 function* splitRuns(parts: Iterable<Uint8Array>, maxBytes: number): Generator<Run> {
   for (const part of parts) {
     const reader = protobuf.Reader.create(part);
-    let [id, start] = [0, 0];
+    let id = 0;
+    let start = 0;
     while (reader.pos < part.length) {
       const end = reader.pos;
       const tag = reader.uint32();

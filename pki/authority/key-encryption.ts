@@ -69,7 +69,8 @@ function parametersOf(salt: Buffer, iv: Buffer): AlgorithmIdentifier {
  * runs on libuv's threads.
  */
 export async function encryptKey(key: KeyObject, passphrase: string): Promise<string> {
-  const [salt, iv] = [randomBytes(saltOctets), randomBytes(ivOctets)];
+  const salt = randomBytes(saltOctets);
+  const iv = randomBytes(ivOctets);
   const secret = await promisify(pbkdf2)(passphrase, salt, pbkdf2Iterations, keyOctets, 'sha256');
   const cipher = createCipheriv('aes-256-cbc', secret, iv);
   const plain = key.export({ type: 'pkcs8', format: 'der' });

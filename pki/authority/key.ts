@@ -28,7 +28,8 @@ export async function changePassphrase({ folder, current, next }: PassphraseChan
   if (next !== undefined) checkPassphrase(next);
   const key = await openSigningKey(folder, current);
   if (isOnToken(key)) throw onToken(key.uri);
-  const [path, rootPath] = [join(folder, authorityFiles.key), join(folder, authorityFiles.rootKey)];
+  const path = join(folder, authorityFiles.key);
+  const rootPath = join(folder, authorityFiles.rootKey);
   const rootPem = await readTextIfPresent(rootPath);
   const root = rootPem === undefined ? undefined : openRoot(rootPem, rootPath, { folder, current, next });
   for (const each of root === undefined ? [path] : [path, rootPath]) if (await isLink(each)) throw linked(each);

@@ -13,7 +13,8 @@ const bytesMax = 1024;
 /** What is wrong with a new passphrase. */
 export function passphraseProblems(passphrase: string): string[] {
   const reasons: string[] = [];
-  const [length, bytes] = [[...passphrase].length, Buffer.byteLength(passphrase)];
+  const length = [...passphrase].length;
+  const bytes = Buffer.byteLength(passphrase);
   if (length < lengthMin) reasons.push(`a passphrase needs at least ${lengthMin} characters, this one has ${length}`);
   if (bytes > bytesMax) reasons.push(`a passphrase may have at most ${bytesMax} bytes, this one has ${bytes}`);
   if (/\p{Cc}/u.test(passphrase)) reasons.push('a passphrase must not contain control characters');

@@ -50,7 +50,8 @@ function fromUtf16(bytes: Buffer, encoding: 'utf-16le' | 'utf-16be', where: stri
 }
 
 function notUtf8(bytes: Buffer, where: string): PkiError {
-  let [line, start] = [1, 0];
+  let line = 1;
+  let start = 0;
   for (;;) {
     const end = bytes.indexOf(0x0a, start);
     const content = bytes.subarray(start, end === -1 ? bytes.length : end);

@@ -80,7 +80,8 @@ export class Ledger {
     const ledger = new Ledger(await openTables(join(folder, ledgerFile), true));
     await ledger.#write(() => {
       for (const { entry, der } of entries) ledger.#put(entry, der);
-      const [thisUpdate, nextUpdate] = [updates.thisUpdate.toISOString(), updates.nextUpdate.toISOString()];
+      const thisUpdate = updates.thisUpdate.toISOString();
+      const nextUpdate = updates.nextUpdate.toISOString();
       writeCrlState(ledger.#tables, { number: 1, thisUpdate, nextUpdate, pending: false });
     });
     await ledger.close();

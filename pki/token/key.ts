@@ -204,7 +204,8 @@ function publicKeyOf(opened: OpenSession, uri: TokenUri, where: string): KeyObje
     throw failed(`the key ${nameOf(uri)} on ${where} has an unsupported type`);
   const whole = expectTag(readValue(point), derTags.octetString, 'the point').content;
   const half = (whole.length - 1) / 2;
-  const [x, y] = [inBase64(whole.subarray(1, 1 + half)), inBase64(whole.subarray(1 + half))];
+  const x = inBase64(whole.subarray(1, 1 + half));
+  const y = inBase64(whole.subarray(1 + half));
   return createPublicKey({ key: { kty: 'EC', crv, x, y }, format: 'jwk' });
 }
 

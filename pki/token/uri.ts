@@ -37,7 +37,8 @@ export function parseTokenUri(text: string): TokenUri {
   const attributes = attributesOf(text);
   const textOf = (name: string): string | undefined => attributes?.get(name)?.toString();
   const token = Object.entries(tokenFields).map(([name, field]) => [field, textOf(name)] as const);
-  const [object, id] = [textOf('object'), attributes?.get('id')];
+  const object = textOf('object');
+  const id = attributes?.get('id');
   return {
     text,
     modulePath: textOf('module-path') ?? '',

@@ -32,7 +32,8 @@ export function dateFindings(leaf: Certificate, path: string, now: Date): Findin
   const hintFor = (advice: string): string =>
     leaf.isAuthority ? renewAuthorityHint() : `${advice}: ${command('cert renew')}`;
   if (now >= leaf.notAfter) {
-    const [message, hint] = [`expired at ${leaf.notAfter.toISOString()}`, hintFor('issue it again')];
+    const message = `expired at ${leaf.notAfter.toISOString()}`;
+    const hint = hintFor('issue it again');
     return [{ ...at, code: 'expired', severity: 'error', message, hint }];
   }
   if (now < leaf.notBefore) {
@@ -48,6 +49,7 @@ export function dateFindings(leaf: Certificate, path: string, now: Date): Findin
     ];
   }
   if (now < renewalTime(leaf)) return [];
-  const [message, hint] = [`expires in ${left} days`, hintFor('renew it before that')];
+  const message = `expires in ${left} days`;
+  const hint = hintFor('renew it before that');
   return [{ ...at, code: 'expires-soon', severity: 'warning', message, hint }];
 }

@@ -54,7 +54,8 @@ export function ipToBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number));
   const [left = '', right] = new URL(`http://[${address}]/`).hostname.slice(1, -1).split('::');
   const groups = (text: string): string[] => (text === '' ? [] : text.split(':'));
-  const [head, tail] = [groups(left), right === undefined ? [] : groups(right)];
+  const head = groups(left);
+  const tail = right === undefined ? [] : groups(right);
   const whole = [...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail];
   return Buffer.from(whole.map((group) => group.padStart(4, '0')).join(''), 'hex');
 }
@@ -109,7 +110,8 @@ function isWithin({ kind, value }: SubjectName, subtree: Known): boolean {
   }
   const octets = ipToBytes(value);
   if (subtree.octets.length !== 2 * octets.length) return false;
-  const [net, mask] = [subtree.octets.subarray(0, octets.length), subtree.octets.subarray(octets.length)];
+  const net = subtree.octets.subarray(0, octets.length);
+  const mask = subtree.octets.subarray(octets.length);
   return octets.every((octet, index) => (octet & (mask[index] ?? 0)) === ((net[index] ?? 0) & (mask[index] ?? 0)));
 }
 

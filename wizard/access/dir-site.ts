@@ -39,7 +39,8 @@ export async function readAuthorities(
 export async function openDirSite(client: EtcdClient, options: DirSiteOptions): Promise<AccessSite> {
   const { dir, signal, copies, override, now = new Date() } = options;
   const plan = await withExistingPortal(options.plan, dir);
-  const [store, file] = [await openPortalStore(client, plan, dir), openHistoryFile(dir)];
+  const store = await openPortalStore(client, plan, dir);
+  const file = openHistoryFile(dir);
   const readHistory = async (): Promise<{ history: AccessHistory; hasJournal?: boolean }> => {
     if (copies === 'all') return synchronizeHistory(plan, dir);
     const own = await file.read();

@@ -22,7 +22,8 @@ const hostKeysRecord = '/quorate/portal/host-keys';
 /** The earliest ones, which stay well below the size limit of a request. */
 const maxGrants = 4_000;
 
-const [eventsSchema, keysSchema] = [z.array(eventSchema), z.array(z.base64())];
+const eventsSchema = z.array(eventSchema);
+const keysSchema = z.array(z.base64());
 
 /** @param privateKey of the host's upkeep, in PEM */
 const deriveHostKey = (privateKey: string): Buffer =>

@@ -32,7 +32,8 @@ const fromSaved = (saved: SavedAccess | undefined): UsersAndRoles => ({
 });
 
 export function mergeDeclared(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
-  const [roles, users] = [new Map(before.roles), new Map(before.users)];
+  const roles = new Map(before.roles);
+  const users = new Map(before.users);
   for (const [name, granted] of added.roles)
     roles.set(name, mergePermissionsByRange([...(roles.get(name) ?? []), ...granted]));
   for (const [name, held] of added.users) users.set(name, [...new Set([...(users.get(name) ?? []), ...held])]);

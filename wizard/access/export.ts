@@ -49,7 +49,8 @@ export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Ex
 /** Returns undefined if a key is not UTF-8 text. */
 function planned({ access, key, end }: Permission): PlanPermission | undefined {
   if (end === '\0' && (key === '\0' || key === '')) return { access, prefix: '' };
-  const [keyAsBytes, endAsBytes] = [keyFromLatin1(key), keyFromLatin1(end ?? '')];
+  const keyAsBytes = keyFromLatin1(key);
+  const endAsBytes = keyFromLatin1(end ?? '');
   if (!isUtf8(keyAsBytes)) return undefined;
   const from = keyAsBytes.toString();
   if (end !== undefined && keyToLatin1(prefixEnd(keyAsBytes)) === end) return { access, prefix: from };

@@ -75,7 +75,8 @@ function accessChanges(live: UsersAndRoles, declared: Declared, wanted: UsersAnd
 }
 
 function roleChangeOf(name: string, live: UsersAndRoles, declared: Declared, wanted: UsersAndRoles): AccessChange {
-  const [has, goal] = [effectiveRolePermissions(live, name), effectiveRolePermissions(wanted, name)];
+  const has = effectiveRolePermissions(live, name);
+  const goal = effectiveRolePermissions(wanted, name);
   const base = { kind: 'role', name } as const;
   const isLive = live.roles.has(name);
   if (!wanted.roles.has(name)) return { ...base, ...pruned, diff: removed(formatPermissions(has)) };
@@ -89,7 +90,8 @@ function roleChangeOf(name: string, live: UsersAndRoles, declared: Declared, wan
 }
 
 function userChangeOf(name: string, live: UsersAndRoles, declared: Declared, wanted: UsersAndRoles): AccessChange {
-  const [has, goal] = [live.users.get(name) ?? [], wanted.users.get(name) ?? []];
+  const has = live.users.get(name) ?? [];
+  const goal = wanted.users.get(name) ?? [];
   const base = { kind: 'user', name } as const;
   const roles = (list: readonly string[], others: readonly string[]): string[] =>
     list.filter((role) => !others.includes(role)).map((role) => `role ${quoteIfNeeded(role)}`);

@@ -111,7 +111,8 @@ export function planRoleSteps(role: string, has: readonly Permission[], wanted: 
   const kept = has.filter((permission) => coversPermissions(goal, toEffectivePermissions([permission])));
   const keptRights = toEffectivePermissions(kept);
   const missing = wanted.filter((permission) => !coversPermissions(keptRights, toEffectivePermissions([permission])));
-  const [heldAt, keptAt] = [kindAtRange(has), kindAtRange(kept)];
+  const heldAt = kindAtRange(has);
+  const keptAt = kindAtRange(kept);
   const grants = mergePermissionsByRange(missing).map((permission) =>
     widened(permission, keptAt.get(rangeOf(permission))),
   );

@@ -121,7 +121,8 @@ export async function applyAccessChange(
   const { facts, phases, decisions, target } = change;
   await site.checkReadmission?.([...target.users.keys()].filter((name) => !facts.store.users.has(name)));
   const decided = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
-  const [records, revisions] = [new Map(facts.records), new Map(change.revisions)];
+  const records = new Map(facts.records);
+  const revisions = new Map(change.revisions);
   const write = async (name: string, record: PortalUser | undefined): Promise<void> => {
     // A record that was changed meanwhile may have a new refresh token. It stays behind the log until the next run.
     const revision = store && (await replacePortalRecord(store, name, record, revisions.get(name) ?? 0));

@@ -124,7 +124,8 @@ function accessFiles(plan: Plan, member: Member): Artifact[] {
 
 /** @param dir absolute */
 export function memberArtifacts(plan: Plan, member: Member, dir: string): Artifact[] {
-  const [engine, runtime] = [engineFor(plan), runtimeFor(plan)];
+  const engine = engineFor(plan);
+  const runtime = runtimeFor(plan);
   if (!runtime.layout.hasMemberFiles) return [];
   const files = runtime.layout.files(member, dir).map((file): FileArtifact => ({ kind: 'file', ...file }));
   const crl = runtime.layout.crlPath(member.name);

@@ -138,7 +138,8 @@ async function ofProfile(plan: Plan, dir: string, profile: string): Promise<read
   const artifacts = files.map(async (file): Promise<KeyPairArtifact[]> => {
     const name = file.replace(/\.crt$/, '');
     if (name === file || !files.includes(`${name}.key`)) return [];
-    const [path, keyPath] = [join(folder, file), join(folder, `${name}.key`)];
+    const path = join(folder, file);
+    const keyPath = join(folder, `${name}.key`);
     const certificate = await certificateOf(join(dir, path), join(dir, keyPath));
     if (certificate === undefined) return [];
     const { commonName, organization, names, notBefore, notAfter } = certificate;

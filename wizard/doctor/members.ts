@@ -211,7 +211,8 @@ function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[
 }
 
 function planFindings(members: readonly MemberInfo[], plan: Plan): DoctorFinding[] {
-  const [live, planned] = [members.map(({ name }) => name), plan.members.map(({ name }) => name)];
+  const live = members.map(({ name }) => name);
+  const planned = plan.members.map(({ name }) => name);
   const missing = planned.filter((name) => !live.includes(name));
   const unplanned = live.filter((name) => name !== '' && !planned.includes(name));
   return [

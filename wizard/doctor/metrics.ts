@@ -43,7 +43,8 @@ export function percentile99(figures: Figures, histogram: string): number | unde
 
 const samplesMin = 100;
 /** The limits of etcd's own alert rules. */
-const [slowSeconds, tooSlowSeconds] = [0.5, 1];
+const slowSeconds = 0.5;
+const tooSlowSeconds = 1;
 
 const syncHistogram = 'etcd_disk_wal_fsync_duration_seconds';
 export const quotaGauge = 'etcd_server_quota_backend_bytes';
@@ -61,7 +62,8 @@ export function diskFindings(endpoint: string, figures: Figures): DoctorFinding[
   return [say('slow-disk', endpoint, `1% of log syncs take more than ${p99} s`, 'use a dedicated SSD')];
 }
 
-const [fullPart, sparsePart] = [0.8, 0.5];
+const fullPart = 0.8;
+const sparsePart = 0.5;
 const sparseBytesMin = 100 * 1024 * 1024;
 
 /** Whether defragmenting a member frees enough disk space to be worth the interruption. */

@@ -44,7 +44,8 @@ export function versionWarnings(version: string): readonly Finding[] {
 const upgradeMinimums: Readonly<Record<number, string>> = { 5: '3.5.32', 6: '3.6.11' };
 
 export function checkUpgrade(change: VersionChange): readonly Finding[] {
-  const [from, to] = [coerce(change.from), coerce(change.to)];
+  const from = coerce(change.from);
+  const to = coerce(change.to);
   if (to === null) return [];
   if (from === null) {
     const hint = 'repair the etcd on that host, so that etcd --version works; or replace the member';
@@ -73,7 +74,8 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
 
 /** etcd 3.4 and 3.5 ignore the storage version, and read the format of 3.6. Later versions exit if it is above their own. */
 export function checkRestoredData(storageVersion: string, version: string): readonly Finding[] {
-  const [stored, reader] = [coerce(storageVersion), coerce(version)];
+  const stored = coerce(storageVersion);
+  const reader = coerce(version);
   if (stored === null || reader?.major !== 3) return [];
   if (stored.major === 3 && stored.minor <= Math.max(reader.minor, 6)) return [];
   const needed = `${stored.major}.${stored.minor}`;

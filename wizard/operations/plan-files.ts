@@ -40,7 +40,8 @@ export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'k
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
 async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
-  const [from, to] = [await findExistingPortalFolder(plan, dir), join(dir, portalFolder(plan.portal?.member))];
+  const from = await findExistingPortalFolder(plan, dir);
+  const to = join(dir, portalFolder(plan.portal?.member));
   if (plan.portal === undefined || from === undefined || from === to) return;
   await ensureFolder(to);
   // The key of the CA comes last, because it marks the folder as the present one.

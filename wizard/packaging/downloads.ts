@@ -66,7 +66,8 @@ async function downloadVerified(archive: PublishedArchive, { signal, progress }:
       },
     );
   };
-  const [sums, content] = [await download(sumsFile), await download(name)];
+  const sums = await download(sumsFile);
+  const content = await download(name);
   if (hash('sha256', content) !== findChecksum(sums.toString(), name))
     throw new WizardError(
       'engine-missing',

@@ -38,7 +38,8 @@ export function readElfRequirements(binary: Uint8Array): LibraryRequirements {
   if (dynamic === undefined) return none;
   const entries = Array.from({ length: dynamic.size / 16 }, (_, index) => dynamic.offset + index * 16);
   const valuesOf = (tag: number): number[] => entries.filter((at) => word(at) === tag).map((at) => word(at + 8));
-  const [[table = 0], [tableSize = 0]] = [valuesOf(tags.strings), valuesOf(tags.stringsSize)];
+  const [table = 0] = valuesOf(tags.strings);
+  const [tableSize = 0] = valuesOf(tags.stringsSize);
   const holder = segments.find(
     ({ type, address, size }) => type === segmentTypes.load && address <= table && table < address + size,
   );

@@ -124,7 +124,8 @@ function scale(span: Span): Markup {
 function bar(certificate: CertificateReport, span: Span, now: Date): Markup {
   const { notBefore, notAfter, daysLeft = -1, reason } = certificate;
   if (notBefore === undefined || notAfter === undefined) return html``;
-  const [from, to] = [fractionOf(Date.parse(notBefore), span), fractionOf(Date.parse(notAfter), span)];
+  const from = fractionOf(Date.parse(notBefore), span);
+  const to = fractionOf(Date.parse(notAfter), span);
   const kind = daysLeft < 0 || reason !== undefined ? 'bad' : isRenewalDue(certificate, now) ? 'soon' : '';
   return html`<div class="bar ${kind}" style="left: ${percent(from)}; width: ${percent(Math.max(0.5, to - from))}" title="${notBefore} to ${notAfter}"></div>`;
 }

@@ -26,7 +26,8 @@ export function parseListener(text: string): Listener | undefined {
 
 /** Whether a listener at `url` takes the address and port of `other`. */
 function occupies(url: string, other: string): boolean {
-  const [one, two] = [parseListener(url), parseListener(other)];
+  const one = parseListener(url);
+  const two = parseListener(other);
   return one !== undefined && one.port === two?.port && (one.host === two.host || isUnspecified(one.host));
 }
 

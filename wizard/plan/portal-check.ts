@@ -23,7 +23,8 @@ function portalMember({ portal: { member: name }, run, members }: PlanParts): Pl
 
 /** A certificate without its key, or the other way round. */
 function portalCertificate({ portal }: PlanParts): PlanFinding[] {
-  const [certificate, key] = [portal.certificate, portal.key];
+  const certificate = portal.certificate;
+  const key = portal.key;
   if ((certificate === undefined) === (key === undefined)) return [];
   const [there, missing] =
     certificate === undefined ? (['key', 'certificate'] as const) : (['certificate', 'key'] as const);
@@ -33,7 +34,8 @@ function portalCertificate({ portal }: PlanParts): PlanFinding[] {
 /** A missing user is only a warning, so that `quorate user remove` can end a job's access at once. */
 function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
   return (Array.isArray(jobs) ? jobs : []).flatMap((job, index) => {
-    const [path, name] = [['portal', 'jobs', index, 'user'], valueAt(job, 'user')];
+    const path = ['portal', 'jobs', index, 'user'];
+    const name = valueAt(job, 'user');
     const user = users.find(({ value }) => value.name === name)?.value;
     const hint = `access.users needs { name: ${name}, roles: [ROLE], key: portal }`;
     if (name === rootUserAndRole)

@@ -88,7 +88,8 @@ export function appendBlockItem(text: string, items: YAMLSeq | undefined, item: 
 /** Turns `[]` into a block sequence with one item, so that each later item gets a line too; undefined for another node. */
 export function startBlockList(text: string, path: readonly string[], item: string): string | undefined {
   const { document } = readYaml(text);
-  const [map, list] = [document.getIn(path.slice(0, -1), true), listAt(document, path)];
+  const map = document.getIn(path.slice(0, -1), true);
+  const list = listAt(document, path);
   const range = rangeOf(list);
   if (!isMap(map) || map.flow === true || list?.items.length !== 0 || range === undefined) return undefined;
   const [from, to] = range;
@@ -110,7 +111,9 @@ export function withFlowMap(text: string, path: readonly string[], value: unknow
 
 /** Removes an item; undefined if that would remove other text as well. */
 export function cutListItem(text: string, items: YAMLSeq, at: number): Cut | undefined {
-  const [item, before, list] = [rangeOf(items.items[at]), rangeOf(items.items[at - 1]), rangeOf(items)];
+  const item = rangeOf(items.items[at]);
+  const before = rangeOf(items.items[at - 1]);
+  const list = rangeOf(items);
   if (item === undefined || list === undefined) return undefined;
   if (items.flow === true) {
     if (before !== undefined) return { from: before[1], to: item[1], text: '' };
@@ -138,13 +141,15 @@ export const formatListItem = (text: string, value: unknown): string =>
 
 /** Sets a field, and adds those above it that are missing; undefined if there is no place for it. */
 export function withField(text: string, path: readonly string[], value: unknown): string | undefined {
-  const [above, name] = [path.slice(0, -1), path.at(-1)];
+  const above = path.slice(0, -1);
+  const name = path.at(-1);
   if (name === undefined) return undefined;
   const map = readYaml(text).document.getIn(above, true);
   if (!isMap(map) || map.items.length === 0) return withField(text, above, { [name]: value });
   const line = formatListItem(text, value);
   const pair = map.items.find(({ key }) => String(key) === name);
-  const [key, [from, to] = [0, 0]] = [rangeOf(pair?.key), rangeOf(pair?.value)];
+  const key = rangeOf(pair?.key);
+  const [from, to] = rangeOf(pair?.value) ?? [0, 0];
   if (from < to) return applyCuts(text, [{ from, to, text: line }]);
   if (key !== undefined && (map.flow === true || line === '[]')) {
     const at = text.indexOf(':', key[1]) + 1;
@@ -172,7 +177,8 @@ export function relocateAnchors(text: string, document: Document, item: Node): r
   const cuts: Cut[] = [];
   visit(document, {
     Alias: (_, alias) => {
-      const [range, source] = [rangeOf(alias), sources.get(alias.source)];
+      const range = rangeOf(alias);
+      const source = sources.get(alias.source);
       if (range === undefined || source === undefined || range[0] < behind) return;
       sources.delete(alias.source);
       cuts.push({ from: range[0], to: range[1], text: source });

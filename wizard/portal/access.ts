@@ -24,7 +24,8 @@ export class PortalAccess {
   /** @param synchronizes whether the history is first merged with the store's copy, which lists all events */
   async site(synchronizes: boolean): Promise<AccessSite> {
     const { history, register } = this.#context;
-    const [{ store }, now] = [await this.#context.connection(), this.#context.now()];
+    const { store } = await this.#context.connection();
+    const now = this.#context.now();
     const revocations = await register.revocations();
     return {
       client: store.client,

@@ -114,7 +114,8 @@ export class SignInAccounts {
   async #read(names: readonly string[] | undefined) {
     const { history, register } = this.#context;
     const { records, revisions } = await readPortalRecords((await this.#context.connection()).store, names);
-    const [removals, log] = [byName((await register.revocations()).users), accessLog(history.events)];
+    const removals = byName((await register.revocations()).users);
+    const log = accessLog(history.events);
     const own = names === undefined ? new Map(this.#own) : this.#own;
     const newest = (names ?? [...new Set([...records.keys(), ...own.keys()])]).flatMap(
       (name) => newestAccount({ log, removals }, records.get(name), own.get(name)) ?? [],

@@ -31,7 +31,8 @@ export const hashCode = (code: string): string => hashWith(code, randomBytes(12)
 export const hashTicket = digestOf;
 
 function same(one: string, other: string): boolean {
-  const [a, b] = [Buffer.from(one), Buffer.from(other)];
+  const a = Buffer.from(one);
+  const b = Buffer.from(other);
   return a.length === b.length && timingSafeEqual(a, b);
 }
 

@@ -126,7 +126,8 @@ function readTable(text: string): Table {
   const parsed = delimiters.map((delimiter) => parseRows(text, delimiter, named === undefined ? 1 : 2));
   const all = parsed.find((rows) => findHeadings(rows) !== -1) ?? parsed[0] ?? [];
   const at = findHeadings(all);
-  const [heading, rows] = [all[at], all.slice(at + 1)];
+  const heading = all[at];
+  const rows = all.slice(at + 1);
   const columns = (heading && columnsOf(heading, rows)) ?? { name: 0, roles: 1, until: 2 };
   const filled = new Set(rows.flatMap(({ record }) => record.flatMap((cell, column) => (cell === '' ? [] : column))));
   const unread = [...filled].filter((column) => !Object.values(columns).includes(column)).sort((a, b) => a - b);
@@ -216,7 +217,8 @@ export async function readInvitees(
   const { columns, rows, ignored } = table;
   if (rows.length === 0) throw refused('lists no users');
   if (rows.length > maxInvitees) throw refused(`lists more than ${maxInvitees} users`, 'split it');
-  const [names, mistakes] = [new Set<string>(), [] as string[]];
+  const names = new Set<string>();
+  const mistakes = [] as string[];
   const spellings = new Map(knownUsers.map((name) => [confusableSkeleton(name), name]));
   const invitees = rows.map(({ record, info }) => {
     const roles = (record[columns.roles] ?? '')

@@ -302,7 +302,8 @@ export class RenewalService {
       if (ends >= now) break;
       this.#usedNonces.delete(used);
     }
-    const [given, expected] = [Buffer.from(nonce), Buffer.from(this.#withMac(nonce.slice(0, nonce.lastIndexOf('.'))))];
+    const given = Buffer.from(nonce);
+    const expected = Buffer.from(this.#withMac(nonce.slice(0, nonce.lastIndexOf('.'))));
     const issuedAt = Number.parseInt(nonce, 10);
     const isFresh = issuedAt >= this.#startedAt && Math.abs(now - issuedAt) <= nonceLifeMs;
     if (

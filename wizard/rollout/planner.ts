@@ -282,7 +282,8 @@ export function canRestart(observed: ObservedState, name: string): boolean {
 function planRestore(works: readonly Work[], observed: ObservedState, allowed: ReadonlySet<ChangeScope>): Rollout {
   const kinds = ['upload-data', 'stop', 'replace-data'] as const;
   const restore = works.flatMap(({ member }) => kinds.map((kind) => stepOf(member, 'data', { kind })));
-  const [early, turns] = [works.flatMap((work) => work.early), works.flatMap((work) => work.turn)];
+  const early = works.flatMap((work) => work.early);
+  const turns = works.flatMap((work) => work.turn);
   const deferred = works.flatMap((work) => work.deferred);
   const isComplete = works.length === observed.length && works.every(({ member }) => member.restoresData);
   if (isComplete && allowed.has('data') && works.every(({ turn }) => turn.length > 0))

@@ -59,7 +59,8 @@ export interface HostLayout extends CommonLayout {
 
 export function commonLayout({ cluster }: Plan): CommonLayout {
   const suffix = cluster.instance === undefined ? '' : `-${cluster.instance}`;
-  const [service, prefix] = [serviceName(cluster), `quorate${suffix}`];
+  const service = serviceName(cluster);
+  const prefix = `quorate${suffix}`;
   return {
     suffix,
     service,

@@ -83,7 +83,8 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
   // Earlier releases kept no record, so assume that the existing files were distributed.
   if ((await controlPlaneCopies.read(dir)) === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   for (const { from, name, mode } of controlPlaneFiles) {
-    const [path, content] = [join(dir, kubeadmFolder, name), await readText(join(dir, from))];
+    const path = join(dir, kubeadmFolder, name);
+    const content = await readText(join(dir, from));
     if (content !== (await readTextIfPresent(path))) await replaceFile(path, content, mode);
   }
 }

@@ -11,7 +11,8 @@ import { runFolder } from './layout.js';
 import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.js';
 import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.js';
 
-const [waitMs, pollMs] = [10_000, 100];
+const waitMs = 10_000;
+const pollMs = 100;
 const shape = z.object({
   pid: z.int(),
   host: z.string(),

@@ -109,7 +109,8 @@ export async function readAdoptedServerCas(dir: string, trusted: string): Promis
 
 /** The path of a file with all trusted CAs. During a rotation, and in some adopted DIRs, only client files have one. */
 export async function trustBundlePath(dir: string): Promise<string> {
-  const [own, client] = [join(dir, pkiFolder, authorityFiles.certificate), join(dir, (await adminFiles(dir)).ca)];
+  const own = join(dir, pkiFolder, authorityFiles.certificate);
+  const client = join(dir, (await adminFiles(dir)).ca);
   if ((await outgoingCaFolders(dir)).length > 0) return client;
   if (!(await pathExists(client))) return own;
   if (!(await pathExists(own))) return client;

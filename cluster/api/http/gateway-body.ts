@@ -101,7 +101,8 @@ function tooLarge(length: number, bytesMax: number): RequestBodyError {
 // Splits a gateway request body into JSON values. A body has one, or for streams several in a row: `{…}{…}`.
 
 const code = (text: string): number => text.charCodeAt(0);
-const [quote, backslash] = [code('"'), code('\\')];
+const quote = code('"');
+const backslash = code('\\');
 const opening: ReadonlySet<number> = new Set([code('{'), code('[')]);
 const closing: ReadonlySet<number> = new Set([code('}'), code(']')]);
 const isSpace = (char: number): boolean => char === 0x20 || (char >= 0x09 && char <= 0x0d);

@@ -27,7 +27,8 @@ export class JsonWriter {
       isClosed = true;
       resume();
     });
-    let [slice, bytes] = ['', 0];
+    let slice = '';
+    let bytes = 0;
     for (const [text, encodedBytes] of jsonPieces(type, parts, jsonSliceBytes)) {
       slice += text;
       bytes += encodedBytes;

@@ -65,7 +65,8 @@ export class KeyQueue {
   /** Adds a key for the lease, or finds the existing one. @throws ClusterError lease-not-found */
   async enter(lease: LeaseId, value: Uint8Array): Promise<KeyQueueEntry> {
     const key = Buffer.concat([this.#keys.key, Buffer.from(lease.toString(16))]);
-    const [own, first] = [rangeOperation({ key }), this.#first()];
+    const own = rangeOperation({ key });
+    const first = this.#first();
     const { result, header } = await this.#propose({
       compare: [created(key, revision(0))],
       success: [{ ...putOperation(key, value), lease }, first],

@@ -69,7 +69,9 @@ async function* chunks(
   const total = wanted.limit > 0 ? wanted.limit : Number.POSITIVE_INFINITY;
   let first: Header | undefined;
   let remaining: number | undefined;
-  let [key, sent, limit] = [wanted.key, 0, keysFirst];
+  let key = wanted.key;
+  let sent = 0;
+  let limit = keysFirst;
   while (!context.signal.aborted) {
     const at: Revision = wanted.revision > 0 || first === undefined ? wanted.revision : revisionOf(first);
     const page = { ...wanted, key, revision: at, limit: Math.min(limit, total - sent) };

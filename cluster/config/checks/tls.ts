@@ -85,7 +85,8 @@ function checkPeerAuthority({ values, findings }: ParsedFlags): void {
 }
 
 function checkNames({ values, findings }: ParsedFlags, flag: 'client-cert-allowed' | 'peer-cert-allowed'): void {
-  const [cns, hostnames] = [values[`${flag}-cn`], values[`${flag}-hostname`]];
+  const cns = values[`${flag}-cn`];
+  const hostnames = values[`${flag}-hostname`];
   if (cns.length === 0 || hostnames.length === 0) return;
   const given = `cns=${JSON.stringify(cns)}, hostnames=${JSON.stringify(hostnames)}`;
   const message = `AllowedCNs and AllowedHostnames are mutually exclusive (${given})`;

@@ -115,7 +115,8 @@ function anothers(
   whose: 'member' | 'cluster',
   root: string,
 ): ClusterError {
-  const [cluster, member] = [formatHexId(found.clusterId), formatHexId(found.memberId)];
+  const cluster = formatHexId(found.clusterId);
+  const member = formatHexId(found.memberId);
   const compare =
     'compare --data-dir, --name, --initial-cluster and --initial-cluster-token with the values that the data was created with';
   const record = `echo ${quoted(encodeClusterToken(found, mine.token))} >${quoted(clusterTokenPath(root))}`;

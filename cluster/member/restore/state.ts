@@ -91,7 +91,9 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
  * like etcdutl.
  */
 async function latestOf(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {
-  let [latest, marked, changes] = [1, 0, 0];
+  let latest = 1;
+  let marked = 0;
+  let changes = 0;
   await snapshot.scanChanges(({ changeId, key }) => {
     latest = changeId.main;
     if (key.length === 0) marked = changeId.main;

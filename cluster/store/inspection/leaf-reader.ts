@@ -77,7 +77,8 @@ export class LeafReader {
   *#readLeaves(leaves: readonly LeafPage[], tally: Tally): Generator<void> {
     const { pageSize } = this.#file.meta;
     const inOrder = leaves.toSorted((a, b) => a.page - b.page);
-    let [start, end] = [0, 0];
+    let start = 0;
+    let end = 0;
     for (const [position, leaf] of inOrder.entries()) {
       if (leaf.page >= end) {
         start = leaf.page;
@@ -142,7 +143,8 @@ export class LeafReader {
   }
 
   #locateBigRow(page: number, keyAt: number, at: number, bytes: number): BigRow {
-    const [first, pages] = [readUint64LE(this.#window, at + bigAt.page), readUint64LE(this.#window, at + bigAt.pages)];
+    const first = readUint64LE(this.#window, at + bigAt.page);
+    const pages = readUint64LE(this.#window, at + bigAt.pages);
     const { pageSize } = this.#file.meta;
     if (pages !== Math.ceil((pageHeaderBytes + bytes) / pageSize))
       throw this.#file.damaged(page, `a value of ${bytes} bytes has ${pages} pages`);

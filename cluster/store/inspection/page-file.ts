@@ -30,7 +30,8 @@ interface Meta {
 export const pageHeaderBytes = 24;
 export const noPage = 2 ** 64;
 const metaAt = { magic: 0, version: 4, free: 24, main: 72, lastPage: 120, transaction: 128, end: 136 };
-const [magic, version] = [0xbeefc0de, 2];
+const magic = 0xbeefc0de;
+const version = 2;
 /** A flag of the whole file, stored with the flags of the free-page tree. */
 const noSubdirFlag = 0x4000;
 

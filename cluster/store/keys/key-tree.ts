@@ -85,7 +85,8 @@ export class KeyTree {
     this.#keys.delete(row, head);
     this.#dead.delete(row, mark);
     for (let n = path.length - 1; n > 0; n--) {
-      const [directory, parent] = [path[n], path[n - 1]];
+      const directory = path[n];
+      const parent = path[n - 1];
       if (directory === undefined || parent === undefined || !this.#isEmptyDirectory(directory)) return;
       this.#directories.delete(rowKey(parent, segmentOf(key, parent.depth)));
     }

@@ -30,7 +30,8 @@ function footprintOf(branch: readonly Operation[]): Footprint {
   };
   for (const op of branch) {
     if (op.kind !== 'txn') continue;
-    const [then, otherwise] = [footprintOf(op.success), footprintOf(op.failure)];
+    const then = footprintOf(op.success);
+    const otherwise = footprintOf(op.failure);
     for (const key of new Set([...then.puts, ...otherwise.puts])) {
       if (puts.has(key)) throw duplicate(key, 'put twice');
       refuseOverlap(key);

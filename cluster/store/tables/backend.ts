@@ -253,7 +253,8 @@ export class Backend {
   }
 
   async #defragment(): Promise<void> {
-    const [before, applied] = [this.#root, this.#durableIndex];
+    const before = this.#root;
+    const applied = this.#durableIndex;
     const copy = await DefragCopy.make(this.path, before, this.#inline);
     try {
       assert.equal(copy.index, applied, 'nothing is committed while the file is copied');

@@ -45,7 +45,8 @@ export const existsAmong =
 export function desiredAccess(facts: AccessFacts, filter: AccessFilter): DesiredAccess {
   const roles = desiredRoles(facts, filter);
   const context = { facts, filter, exists: existsAmong(roles) };
-  const [target, records] = [new Map(facts.store.users), new Map<string, PortalUser | undefined>()];
+  const target = new Map(facts.store.users);
+  const records = new Map<string, PortalUser | undefined>();
   const decisions: NewAccessEvent[] = [];
   const users = (filter.users ?? allNames(facts)).map((name) => {
     const logged = resolveUser(facts, name, context.exists);

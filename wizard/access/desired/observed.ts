@@ -37,7 +37,8 @@ function gains(
   author: string,
 ): NewAccessEvent[] {
   return held.flatMap((role): NewAccessEvent[] => {
-    const [open, grant] = [logged.open.find((each) => each.role === role), grants.find((each) => each.role === role)];
+    const open = logged.open.find((each) => each.role === role);
+    const grant = grants.find((each) => each.role === role);
     const event = { kind: 'granted', user, role } as const;
     if (grant?.source === 'plan')
       return open?.source === 'plan' && open.until === grant.until && isAfterRemoval(removal, open.from)
@@ -63,7 +64,8 @@ export function observedEvents(
 ): readonly NewAccessEvent[] {
   const exists = existsAmong(facts.store.roles);
   return names.flatMap((name) => {
-    const [user, held] = [resolveUser(facts, name, exists), facts.store.users.get(name) ?? []];
+    const user = resolveUser(facts, name, exists);
+    const held = facts.store.users.get(name) ?? [];
     return [...losses(user, held, authorOf(name), facts.now), ...gains(user, held, authorOf(name))];
   });
 }

@@ -68,7 +68,8 @@ export function reportAccess(facts: AccessFacts, isObserved = true, names = allN
       ...(held ?? []).map((role) => heldRole(user, role, now)),
       ...missing.map((grant): RoleReport => ({ ...grant, state: isObserved ? 'pending' : 'unverified' })),
     ].sort((a, b) => order(a.role) - order(b.role));
-    const [failingSince, other] = [user.record?.failing?.since, sharedWith(facts, user)];
+    const failingSince = user.record?.failing?.since;
+    const other = sharedWith(facts, user);
     return {
       name,
       id: userId(user),

@@ -100,7 +100,8 @@ function grantsOf(facts: Facts, user: Omit<ResolvedUser, 'grants' | 'isKnown' | 
 
 /** @param exists whether the store has a role, or is about to get it */
 export function resolveUser(facts: Facts, name: string, exists: (role: string) => boolean): ResolvedUser {
-  const [logged, removal] = [facts.log.users.get(name) ?? unloggedUser, facts.removals.get(name)];
+  const logged = facts.log.users.get(name) ?? unloggedUser;
+  const removal = facts.removals.get(name);
   const ifCurrent = <Item extends { readonly at: string }>(item: Item | undefined): Item | undefined =>
     item !== undefined && isAfterRemoval(removal, item.at) ? item : undefined;
   const stored = ifCurrent(facts.records?.get(name));

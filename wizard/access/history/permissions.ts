@@ -40,7 +40,8 @@ export interface KeyAccess extends RoleGrant, Omit<RolePeriod, 'from'> {}
 
 function accessTo(key: Interval, { ranges = [] }: AccessEvent): RolePeriod['access'] {
   const { read, write } = toEffectivePermissions(ranges);
-  const [reads, writes] = [coversIntervals(read, [key]), coversIntervals(write, [key])];
+  const reads = coversIntervals(read, [key]);
+  const writes = coversIntervals(write, [key]);
   if (reads) return writes ? 'readwrite' : 'read';
   return writes ? 'write' : 'none';
 }

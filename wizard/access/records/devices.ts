@@ -95,7 +95,8 @@ export function listDevices(records: DeviceRecords, grace: Grace, sealId: string
     return Date.parse(last.ends) < now.getTime() ? 'expired' : 'valid';
   };
   const devices = [...new Set([...additions.keys(), ...latest.keys()])].flatMap((id): Device[] => {
-    const [last, addition] = [latest.get(id), additions.get(id)];
+    const last = latest.get(id);
+    const addition = additions.get(id);
     const enrolment = last ?? { name: addition?.user ?? '', at: addition?.at ?? '' };
     if (predatesRemoval(enrolment, revocations)) return [];
     return [

@@ -17,7 +17,8 @@ export const storeCallOptions = { timeoutMs: 5_000 } as const;
 export const maxTxnOperations = 16;
 
 const algorithm = 'aes-256-gcm';
-const [ivLength, tagLength] = [12, 16];
+const ivLength = 12;
+const tagLength = 16;
 
 export function recordKeyOf(keyPem: string): Uint8Array {
   const secret = createPrivateKey(keyPem).export({ type: 'pkcs8', format: 'der' });
@@ -129,7 +130,8 @@ export function encryptValue(seal: Uint8Array, context: string, value: object): 
 
 /** Undefined if it was encrypted with another key or context, or is not encrypted. */
 export function decryptValue(seal: Uint8Array, context: string | Uint8Array, bytes: Uint8Array): unknown {
-  const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
+  const iv = bytes.subarray(0, ivLength);
+  const tag = bytes.subarray(ivLength, ivLength + tagLength);
   if (tag.length < tagLength) return undefined;
   const decipher = createDecipheriv(algorithm, seal, iv).setAAD(Buffer.from(context)).setAuthTag(tag);
   try {

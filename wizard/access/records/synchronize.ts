@@ -120,7 +120,8 @@ export async function synchronizeHistory(
   const { portal } = plan;
   if (portal === undefined || !(await hasPortal(plan, dir)))
     return { history: await file.read(), isComplete: true, hasJournal: false };
-  const [seal, own] = [await sealOf(plan, dir), await file.read()];
+  const seal = await sealOf(plan, dir);
+  const own = await file.read();
   const offer = { revocations: noRevocations, events: [], historyDigest: historyDigest(own) };
   const report = await exchangeRecords(seal, portal, offer);
   const stored =
@@ -261,7 +262,8 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   const events = report === undefined ? [] : eventsMissingFrom(report.history, history);
   if (report !== undefined && (events.length > 0 || !isDeepStrictEqual(report.revocations, revocations)))
     await exchangeRecords(seal, portal, { revocations, events, historyDigest: historyDigest(history) });
-  const [revoked, lost] = [new Set(revocations.certificates.map(({ serial }) => serial)), new Set(revocations.devices)];
+  const revoked = new Set(revocations.certificates.map(({ serial }) => serial));
+  const lost = new Set(revocations.devices);
   const { users: recorded } = await readRoster(plan, dir, now);
   const invitations =
     stored &&

@@ -49,7 +49,8 @@ type ExistingAuthority = ExistingKeyPair & { readonly hasOutgoingKey: boolean };
  * @returns false if the certificate can't be read
  */
 async function revokeServerKey(run: ArtifactRunContext, path: string): Promise<boolean> {
-  const [dir, now] = [run.dir, run.now()];
+  const dir = run.dir;
+  const now = run.now();
   const server = await readCertificate(join(dir, path)).catch(() => undefined);
   if (server === undefined) return false;
   // Renewals and changes of the host name keep the key.

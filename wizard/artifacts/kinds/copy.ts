@@ -25,7 +25,8 @@ export interface CopiedKeyPair {
 export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<void> {
   const read = async ({ from, path }: CopiedFile) =>
     (await readTextIfPresent(resolve(dir, from))) ?? readTextIfPresent(join(dir, path));
-  const [certificate, key] = [await read(pair.certificate), await read(pair.key)];
+  const certificate = await read(pair.certificate);
+  const key = await read(pair.key);
   if (certificate === undefined || key === undefined || isKeyPair(certificate, key)) return;
   const what = `${resolve(dir, pair.key.from)} is not the key of ${resolve(dir, pair.certificate.from)}`;
   const hint = 'write the certificate and its unencrypted key there, both in PEM, then run the same command again';

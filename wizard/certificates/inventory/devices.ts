@@ -36,7 +36,8 @@ async function readLatestRecords(
   const additions = history.filter(({ kind }) => kind === 'device-added');
   if (additions.length <= fewDevices) return records.certificates();
   const latest = await records.latestCertificates();
-  const [devices, users] = [new Set(latest.map(certificateDeviceId)), new Set(latest.map(({ name }) => name))];
+  const devices = new Set(latest.map(certificateDeviceId));
+  const users = new Set(latest.map(({ name }) => name));
   const incomplete = new Set(
     additions.flatMap(({ user = '', device = '' }) => (users.has(user) && !devices.has(device) ? [user] : [])),
   );

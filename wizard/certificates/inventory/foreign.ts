@@ -58,7 +58,8 @@ export async function observeForeignMember(
     .then((shell) => readKubeadmFiles(shell, folder, member, signal))
     .catch(unobserved);
   const onHost = Object.entries(kubeadmProfiles).flatMap(([path, profile]): Observation[] => {
-    const [name, where] = [`${member.name}/${profile}`, `${member.name}:${folder}/${path}`];
+    const name = `${member.name}/${profile}`;
+    const where = `${member.name}:${folder}/${path}`;
     const pem = 'reason' in files ? undefined : files.get(path);
     const found = 'reason' in files ? files : pem && parseHostFile(pem, where);
     if (found === undefined) return [];

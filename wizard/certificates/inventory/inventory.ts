@@ -28,7 +28,8 @@ async function observeLive(
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
   const { driver } = runtimeFor(plan);
-  const [foreign, stopped] = [await driver.foreignMembers(context.dir), await driver.stoppedMembers(context.dir)];
+  const foreign = await driver.foreignMembers(context.dir);
+  const stopped = await driver.stoppedMembers(context.dir);
   const others = plan.members.filter(({ name }) => foreign.includes(name));
   const own = plan.members.filter(({ name }) => !foreign.includes(name) && !stopped.includes(name));
   const servers = await Promise.all([

@@ -91,7 +91,8 @@ export async function observeOwnMembers(
 ): Promise<readonly Observation[]> {
   const { dir } = context;
   const { driver, texts } = runtimeFor(plan);
-  const [isManaged, isDeployed] = [await driver.isManaged(dir), await driver.isDeployed(dir)];
+  const isManaged = await driver.isManaged(dir);
+  const isDeployed = await driver.isDeployed(dir);
   const servers = members.flatMap((member) => {
     const next = isDeployed ? command('deploy --certificates') : (texts.deliver(dir, member) ?? command('doctor'));
     // Both certificates are installed together, and a peer network is only reached through SSH, if at all.

@@ -71,7 +71,8 @@ export function parseEndpoints(text: string): Endpoint[] {
 function parseEndpoint(text: string): Endpoint | undefined {
   const match = /^(?:https:\/\/)?(?:\[([\da-f:.]+)\]|([^:/[\]\s@]+)):(\d{1,5})\/?$/i.exec(text);
   const [, address, name, digits] = match ?? [];
-  const [host, port] = [address ?? name, Number(digits)];
+  const host = address ?? name;
+  const port = Number(digits);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
 

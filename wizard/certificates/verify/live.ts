@@ -75,10 +75,8 @@ export async function inspectEndpoint(target: TlsProbeTarget, options: LiveOptio
     path,
   );
   const spoken = await spokenVersions(target, signal);
-  const [anonymous, signedIn] = [
-    await requestHealth({ endpoint, signal }),
-    credentials === undefined ? undefined : await requestHealth({ endpoint, credentials, signal }),
-  ];
+  const anonymous = await requestHealth({ endpoint, signal });
+  const signedIn = credentials === undefined ? undefined : await requestHealth({ endpoint, credentials, signal });
   const findings = [
     ...presented(first, served, target, options),
     ...(spoken === undefined ? [] : versionFindings(path, spoken)),

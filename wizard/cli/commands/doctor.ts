@@ -189,7 +189,8 @@ function printReport(terminal: Terminal, { found, skipped }: DoctorReport): void
 
 function conclude(terminal: Terminal, { found, skipped }: DoctorReport): ExitCode {
   const count = (severity: string): number => found.filter((each) => each.severity === severity).length;
-  const [errors, warnings] = [count('error'), count('warning')];
+  const errors = count('error');
+  const warnings = count('warning');
   const color = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
   const summary =
     errors + warnings === 0 ? 'no problems found' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;

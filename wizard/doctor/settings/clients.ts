@@ -15,7 +15,8 @@ export function optionOf({ args }: ProcessLaunch, name: string): string | undefi
 }
 
 async function proxyFindings(launch: ProcessLaunch): Promise<DoctorFinding[]> {
-  const [path, address] = [optionOf(launch, 'cert'), optionOf(launch, 'listen-addr')];
+  const path = optionOf(launch, 'cert');
+  const address = optionOf(launch, 'listen-addr');
   const certificate = await readCertificateIfPresent(readablePath(path, launch));
   const { commonName = '' } = certificate ?? {};
   const isOpen =

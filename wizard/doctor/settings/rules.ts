@@ -73,7 +73,8 @@ function clientAuthFindings(member: ConfiguredMember, prefix: TlsFlagPrefix): Do
   const { settings, where, gaps } = member;
   const secure = listenUrls(member, prefix).find(isSecure);
   if (secure === undefined || gaps.length > 0 || usesAutoTls(member, prefix)) return [];
-  const [auth, ca] = [`${prefix}client-cert-auth`, `${prefix}trusted-ca-file`];
+  const auth = `${prefix}client-cert-auth`;
+  const ca = `${prefix}trusted-ca-file`;
   const hint = `set both --${auth} and --${ca}`;
   if (!requiresClientCertificate(member, prefix))
     return [

@@ -78,9 +78,11 @@ const advertised: Check = (member) => {
 };
 
 const timeouts: Check = ({ settings, gaps }) => {
-  const [heartbeat, election] = [settings.get('heartbeat-interval'), settings.get('election-timeout')];
+  const heartbeat = settings.get('heartbeat-interval');
+  const election = settings.get('election-timeout');
   if (gaps.length > 0 && (heartbeat === undefined || election === undefined)) return [];
-  const [heartbeatMs, electionMs] = [Number(heartbeat ?? 100), Number(election ?? 1000)];
+  const heartbeatMs = Number(heartbeat ?? 100);
+  const electionMs = Number(election ?? 1000);
   if (!(heartbeatMs <= 0 || electionMs < 5 * heartbeatMs || electionMs > 50_000)) return [];
   const hint = 'the election timeout must be at least five heartbeat intervals, and at most 50000';
   return [[`--election-timeout=${electionMs} with --heartbeat-interval=${heartbeatMs}`, hint]];

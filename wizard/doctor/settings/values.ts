@@ -29,7 +29,8 @@ const logic = /\{%[^{}]*%\}|\{\{-? *(?:if|else|end|range|with|define|\/\*)[^{}]*
 /** Marks a condition or loop within a value. Removing only its tags would join the branches: `newexisting`. */
 function markInlineLogic(line: string): string {
   const tags = [...line.matchAll(logic)];
-  const [first, last] = [tags[0], tags.at(-1)];
+  const first = tags[0];
+  const last = tags.at(-1);
   if (first === undefined || last === undefined || first === last || !/^\W+end/.test(last[0])) return line;
   const before = line.slice(0, first.index);
   const isValue = /\S/.test(before.slice(-1)) || (before.trim() !== '' && tags.length > 2);

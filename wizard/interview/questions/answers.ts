@@ -116,7 +116,8 @@ function membersOf(answers: Answers, facts: readonly ServerFacts[]): readonly Ne
   return memberIds(answers).flatMap((id, at): NewMember[] => {
     if (answers[id] === undefined) return [];
     const line = parseMemberLine(textAnswer(answers, id), `m${at + 1}`);
-    const [ssh = line.host, server] = [servers[at]?.destination, facts[at]];
+    const ssh = servers[at]?.destination ?? line.host;
+    const server = facts[at];
     const login = answers.run === 'service' || server?.isThisMachine ? { local: true } : ssh !== line.host && { ssh };
     return [{ ...line, ...login, ...(server && addressFields(line.host, server, server.address)) }];
   });

@@ -109,7 +109,8 @@ function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
 export function describeDowngrades({ phases }: PlannedRollout): readonly string[] {
   const found = phases.flat().flatMap((step) => {
     if (step.kind !== 'switch-release' || !step.canRollBack) return [];
-    const [from, to] = [coerce(step.from?.version), coerce(step.to.version)];
+    const from = coerce(step.from?.version);
+    const to = coerce(step.to.version);
     return from !== null && to?.compare(from) === -1 ? [`${from} -> ${to}`] : [];
   });
   return [...new Set(found)];
@@ -141,7 +142,8 @@ export async function writeInstallers(
   const layout = runtime.layout.hostLayout();
   await ensureFolder(folder);
   const request = { ...options, architecture: undefined, signal, say: report.say, progress: report.progress };
-  const [release, toolsRelease] = [await layout.release(request), await layout.toolsRelease?.(request)];
+  const release = await layout.release(request);
+  const toolsRelease = await layout.toolsRelease?.(request);
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];
   for (const member of members) {

@@ -75,7 +75,8 @@ export async function startBackgroundPortal(plan: Plan, place: Place): Promise<v
   await ensureFolder(join(dir, runFolder));
   const log = await open(portalLogPath(dir), 'a+', privateMode);
   try {
-    const [{ size }, owner] = [await log.stat(), await foreignOwner(dir)];
+    const { size } = await log.stat();
+    const owner = await foreignOwner(dir);
     if (owner !== undefined) await chownTree(owner);
     // With --folder it needs neither DIR's lock nor the passphrase of the CA key.
     const args = [mainScriptPath, 'portal', '--folder', join(dir, portalFolder())];

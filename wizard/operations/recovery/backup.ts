@@ -39,7 +39,8 @@ export interface VerifiedBackup {
 type BackupFile = Pick<BackupFacts, 'path' | 'savedAt'>;
 
 /** Each backup is read in full, and off-site storage may hold years of them. */
-const [maxCompared, maxComparedBytes] = [200, 8 * 1024 ** 3];
+const maxCompared = 200;
+const maxComparedBytes = 8 * 1024 ** 3;
 
 const reasons: Readonly<Record<PassOverReason, string>> = {
   'replaced-cluster': 'it is from a cluster that a restore has replaced; shut down the old hosts',

@@ -27,7 +27,8 @@ export const toListedMember = ({ name, peerUrls: [first = ''], learner }: Omit<M
 /** None for a member that never started. */
 export function addressOf({ name, clientUrls: [client], peerUrls: [peer] }: Omit<MemberInfo, 'id'>): Member[] {
   if (client?.startsWith('https:') !== true || peer === undefined) return [];
-  const [url, ofPeers] = [new URL(client), new URL(peer)];
+  const url = new URL(client);
+  const ofPeers = new URL(peer);
   const hosts = { host: hostOfUrl(url), peerHost: hostOfUrl(ofPeers) };
   return [{ name, ...hosts, clientPort: httpsPortOf(url), peerPort: httpsPortOf(ofPeers), addresses: [] }];
 }

@@ -31,7 +31,8 @@ export async function withSnapshotOfData<Result>(
 ): Promise<Result> {
   // A dry run does not hold DIR's lock.
   const scratch = join(dir, runFolder, `data-${process.pid}`);
-  const [folder, snapshot] = [join(scratch, 'copy'), join(scratch, 'snapshot.db')];
+  const folder = join(scratch, 'copy');
+  const snapshot = join(scratch, 'snapshot.db');
   await removeLeftovers(join(dir, runFolder));
   await ensureFolder(scratch);
   try {
@@ -52,7 +53,8 @@ export const readStoredData = (
 ): Promise<Omit<StoredData, 'members'> & { readonly members: readonly SnapshotMember[] }> =>
   withSnapshotOfData(workspace, copy, async (snapshot, folder) => {
     const { engine, signal } = workspace;
-    const [clusterId, last] = [await engine.clusterId(folder), await engine.lastEntry(folder)];
+    const clusterId = await engine.clusterId(folder);
+    const last = await engine.lastEntry(folder);
     if (clusterId === undefined || last === undefined) throw new Error('its Raft log is missing or empty');
     const { revision, hasPrefix } = await summarizeSnapshot(snapshot, kubernetesPrefix, { signal });
     const learners = await engine.learners?.(folder);

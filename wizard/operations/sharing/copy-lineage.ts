@@ -35,7 +35,8 @@ export function compareCopies(
 ): 'same' | 'ahead' | 'behind' | 'diverged' | 'unknown' {
   if (copy.sequence === other.sequence && (copy.id === undefined || other.id === undefined)) return 'unknown';
   if (copy.id !== undefined && copy.id === other.id) return 'same';
-  const [isAhead, isBehind] = [descendsFrom(copy, other), descendsFrom(other, copy)];
+  const isAhead = descendsFrom(copy, other);
+  const isBehind = descendsFrom(other, copy);
   if (isAhead === isBehind) return 'diverged';
   return isAhead ? 'ahead' : 'behind';
 }

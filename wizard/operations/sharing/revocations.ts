@@ -67,7 +67,8 @@ export async function mergeRevocations(session: Session, source: string, target:
  * @returns those that `target` still has as users. They are left alone, because the name may have been reused
  */
 export async function mergeRemovedUsers(source: string, target: string): Promise<readonly string[]> {
-  const [from, to] = [await recordedRoster(source), await recordedRoster(target)];
+  const from = await recordedRoster(source);
+  const to = await recordedRoster(target);
   if (from === undefined || to === undefined) return [];
   const missing = from.removed.filter(({ name }) => !from.users.some((user) => user.name === name));
   const current = missing.filter(({ name }) => to.users.some((user) => user.name === name));

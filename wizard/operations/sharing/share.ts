@@ -99,11 +99,9 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   const isFirst = (await signingKeyFingerprint(dir)) === undefined;
   const key = await ensureSigningKey(dir, plan.pki.keyType);
   const hosts = await hostsOf(session, plan);
-  const [headers, last, digest] = [
-    await ownHeaders(dir, hosts),
-    await readLastDirCopy(dir),
-    await digestOf(await sharedEntries(dir)),
-  ];
+  const headers = await ownHeaders(dir, hosts);
+  const last = await readLastDirCopy(dir);
+  const digest = await digestOf(await sharedEntries(dir));
   const known = Math.max(last?.sequence ?? 0, ...[...headers.values()].map((header) => header?.sequence ?? 0));
   const sequence = digest === last?.digest ? last.sequence : known + 1;
   const id = copyId(sequence, digest);

@@ -142,7 +142,8 @@ async function withStoppedMembers(
   faults: readonly MemberFault[],
 ): Promise<readonly MemberFault[]> {
   const stopped = (await idleMembers(plan, dir)).filter(({ name }) => !faults.some((fault) => fault.name === name));
-  const [why, next] = ['stopped while the cluster was starting', command('up')];
+  const why = 'stopped while the cluster was starting';
+  const next = command('up');
   const all = [...faults, ...stopped.map(({ name }) => ({ name, why: `it ${why}`, next }))];
   if (stopped.length === 0 || plan.members.length - all.length >= quorumSize(plan.members.length)) return all;
   throw new WizardError('member-failed', `${stopped.map(({ name }) => name).join(', ')} ${why}`, { hint: next });

@@ -52,7 +52,8 @@ export async function checkUnattendedLogin(
   signal.throwIfAborted();
   const namesWith = (outcome: Outcome): string =>
     plan.members.flatMap(({ name }, at) => (outcomes[at] === outcome ? [name] : [])).join(', ');
-  const [noLogin, noSudo] = [namesWith('login refused'), namesWith('sudo refused')];
+  const noLogin = namesWith('login refused');
+  const noSudo = namesWith('sudo refused');
   const findings: Finding[] = [];
   if (noLogin !== '')
     findings.push({

@@ -32,11 +32,9 @@ export async function certificateMetrics(
   const gauge = (name: string, help: string, labelNames: readonly string[]) =>
     new Gauge({ name: `quorate_certificate${name}`, help, labelNames, registers: [registry] });
   const labels = ['dir', 'name', 'serial'];
-  const [from, until, due] = [
-    gauge('_not_before_timestamp_seconds', 'Start of the validity of a certificate.', labels),
-    gauge('_not_after_timestamp_seconds', 'Expiry time of a certificate.', labels),
-    gauge('_renewal_timestamp_seconds', 'Time from which a certificate is due for renewal.', labels),
-  ];
+  const from = gauge('_not_before_timestamp_seconds', 'Start of the validity of a certificate.', labels);
+  const until = gauge('_not_after_timestamp_seconds', 'Expiry time of a certificate.', labels);
+  const due = gauge('_renewal_timestamp_seconds', 'Time from which a certificate is due for renewal.', labels);
   const missing = gauge('_missing', '1 if a certificate of the plan is missing.', ['dir', 'name']);
   const revoked = gauge('_revoked', '1 if a certificate of the plan is revoked.', ['dir', 'name']);
   const seconds = (time: Date): number => time.getTime() / 1000;

@@ -26,7 +26,8 @@ export const renewCrl: UpkeepTask = async ({ workspace, did }) => {
 /** By default a list is valid until the CA expires, in which case a new list would not last longer. */
 function expiresSoon({ thisUpdate, nextUpdate }: CrlState, authorityEnds: Date, now: Date): boolean {
   if (thisUpdate === undefined || nextUpdate === undefined) return false;
-  const [notBefore, notAfter] = [new Date(thisUpdate), new Date(nextUpdate)];
+  const notBefore = new Date(thisUpdate);
+  const notAfter = new Date(nextUpdate);
   // A list that was signed while the clock was ahead is not valid yet.
   if (isInFuture(notBefore.getTime(), now)) return true;
   return notAfter < authorityEnds && now >= dueTime('crl', { notBefore, notAfter });

@@ -43,7 +43,8 @@ export async function requestAccess({ name, folder, keyType, keyFile }: AccessRe
     const hint = finding.hint ?? 'ask the administrator of the cluster for your user name';
     throw new WizardError('usage', finding.what, { hint });
   }
-  const [keyPath, csrPath] = [keyFile ?? join(folder, `${name}.key`), join(folder, `${name}.csr`)];
+  const keyPath = keyFile ?? join(folder, `${name}.key`);
+  const csrPath = join(folder, `${name}.csr`);
   for (const path of keyFile === undefined ? [keyPath, csrPath] : [csrPath]) {
     if (!(await pathExists(path))) continue;
     const hint = `to start again, move ${name}.key and ${name}.csr away, or choose another folder with --out`;

@@ -111,7 +111,8 @@ async function checkFolder(folder: string, name: string, target: PortalAddress):
 
 /** The path of the key for an incomplete kit. The kit's existing key stays in use until the new kit is complete. */
 async function pendingKeyPath(folder: string, name: string): Promise<string> {
-  const [key, next] = [join(folder, `${name}.key`), join(folder, `${name}.key.new`)];
+  const key = join(folder, `${name}.key`);
+  const next = join(folder, `${name}.key.new`);
   return (await pathExists(next)) || (await pathExists(join(folder, `${name}.crt`))) ? next : key;
 }
 

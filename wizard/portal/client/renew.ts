@@ -110,7 +110,8 @@ async function fetchUpdate(
   first: RawResponse,
   nextKey?: KeyObject,
 ): Promise<KitUpdate & { readonly key: string }> {
-  const [nonce, challenge] = [bodyOf(kit, target, first).replace(/[^\da-f.]/g, ''), randomUUID()];
+  const nonce = bodyOf(kit, target, first).replace(/[^\da-f.]/g, '');
+  const challenge = randomUUID();
   const newKey = nextKey && createPublicKey(nextKey).export({ type: 'spki', format: 'der' }).toString('base64');
   const signature = signText(renewalRequestText(nonce, challenge, newKey), await readPrivateKey(kit.key));
   const body = { certificate: await readText(kit.certificate), nonce, challenge, signature, newKey };

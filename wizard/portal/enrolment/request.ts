@@ -94,7 +94,8 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   /** @returns an admission that waits for approval, and the ticket with which to poll for it */
   async authorize(request: AccessRequest): Promise<Admission & { readonly secret: string }> {
     const context = this.#context;
-    const [name, { role, from }] = [request.name.trim(), request];
+    const name = request.name.trim();
+    const { role, from } = request;
     checkOffered(context, name, role);
     checkNewName(name, context);
     const reason = reasonOf(request);
@@ -116,7 +117,8 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     const context = this.#context;
     const { role } = request;
     checkOffered(context, name, role);
-    const [reason, until] = [reasonOf(request), parseEndDate(request.until, context.now())];
+    const reason = reasonOf(request);
+    const until = parseEndDate(request.until, context.now());
     await this.#turns.take(async () => {
       const facts = await readAccessFacts(await context.access.site(true), { users: [name], roles: [] });
       const obstacle = roleRequestObstacle(facts, name, role);

@@ -63,7 +63,8 @@ const materialOf = ({ server, trust }: PortalFiles) => ({ ...server, ca: trust }
  * @returns a function that stops it
  */
 function repeat(intervalMs: number, work: () => Promise<void>, failed: (reason: string) => void): () => void {
-  let [isRunning, lastFailure] = [false, ''];
+  let isRunning = false;
+  let lastFailure = '';
   const run = async (): Promise<void> => {
     if (isRunning) return;
     isRunning = true;

@@ -55,7 +55,8 @@ function describeStep(step: RecoveryStep): readonly [subjects: readonly string[]
 export function recoveryLines(steps: readonly RecoveryStep[]): readonly string[] {
   const lines: { readonly subjects: string; readonly actions: string[] }[] = [];
   for (const [names, text] of steps.map(describeStep)) {
-    const [subjects, last] = [names.join(', '), lines.at(-1)];
+    const subjects = names.join(', ');
+    const last = lines.at(-1);
     const fits = last !== undefined && [...last.actions, text].join().length < 70;
     if (fits && last.subjects === subjects) last.actions.push(text);
     else lines.push({ subjects, actions: [text] });

@@ -37,7 +37,8 @@ export class KubeadmDriver implements RolloutDriver {
 
   #run(name: string, action: string, options: Partial<RunOptions> = {}): Promise<string> {
     const { signal } = this.#context;
-    const [shell, member] = [this.#shells.get(name), this.#members.find((each) => each.name === name)];
+    const shell = this.#shells.get(name);
+    const member = this.#members.find((each) => each.name === name);
     assert(shell && member, `${name} was not inspected`);
     const data = action === 'inspect' ? '' : this.#pods.get(name)?.dataFolder;
     assert(data !== undefined, `the data folder of ${name} is unknown`);

@@ -91,7 +91,10 @@ function splitAt(separator: string, line: string): readonly [string, string] {
 export function parseHostFacts(text: string): HostFacts {
   const { all, one, number } = readFactLines(text);
   const urls = new Map(all('runs-at').map((line) => splitAt(' ', line)));
-  const [client, peer, program, foreign] = [urls.get('CLIENT'), urls.get('PEER'), one('program'), one('foreign')];
+  const client = urls.get('CLIENT');
+  const peer = urls.get('PEER');
+  const program = one('program');
+  const foreign = one('foreign');
   return {
     installation: parseInstallation(text),
     wasStarted: one('started') === 'before',
@@ -141,7 +144,8 @@ export function parseHostFacts(text: string): HostFacts {
 /** @param asked the times of the request and the response, by this machine's clock */
 export function parseHostProbe(text: string, asked: { readonly from: number; readonly to: number }): HostProbe {
   const { all, one, number } = readFactLines(text);
-  const [clock = asked.from, sync] = [number('clock'), number('sync')];
+  const clock = number('clock') ?? asked.from;
+  const sync = number('sync');
   const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
   return {
     missingTools: all('missing'),

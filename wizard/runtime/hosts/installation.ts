@@ -40,7 +40,9 @@ export function parseInstallation(text: string): Installation | undefined {
   const all = (key: string): string[] =>
     lines.filter((line) => line.startsWith(`${key} `)).map((line) => line.slice(key.length + 1));
   const one = (key: string): string | undefined => all(key)[0];
-  const [state, crl, path] = [one('owner-state'), one('owner-crl'), one('owner-record')];
+  const state = one('owner-state');
+  const crl = one('owner-crl');
+  const path = one('owner-record');
   if (state === undefined) return undefined;
   const generation = all('record-generation').find((id) => generationPattern.test(id));
   return {

@@ -34,7 +34,8 @@ export async function preflightNewCluster(context: HostContext, options: Release
     options,
   );
   const findings = await mapConcurrent(inspected, async ({ host, facts }) => {
-    const [probe, release] = [await probeHost(host), await releaseFor(facts)];
+    const probe = await probeHost(host);
+    const release = await releaseFor(facts);
     const check = { plan, layout, member: host.member, facts, probe, release, isAdopted: false, versions: [] };
     return checkHost(check).map((finding) => ({ ...finding, member: label(host) }));
   });

@@ -52,7 +52,8 @@ export async function inspectRestoredData(plan: Plan, dir: string, { name }: Mem
 }
 
 function blockedPort(from: Member, to: Member): MemberFinding {
-  const [client, peer] = [to.clientPort, to.peerPort];
+  const client = to.clientPort;
+  const peer = to.peerPort;
   const hint = hasPeerNetwork(to)
     ? `on the host of ${to.name}, let the other members reach port ${peer} at ${peerHostOf(to)}; also in a cloud's security group`
     : `open the firewall of each blocked host: firewall-cmd --permanent --add-port={${client},${peer}}/tcp && firewall-cmd --reload, or ufw allow ${client},${peer}/tcp; also in a cloud's security group`;

@@ -32,7 +32,8 @@ export async function uninstallMembers(
   const found = await mapConcurrent(hosts, async (host) => ({ member: host.member, ...(await host.inspect()) }));
   await rejectConflicts(found, { plan, dir, isRemoval: true });
   for (const { member, installation, data, settings } of found) {
-    const [folder, used] = [layout.dataFolder(member), settings.get('ETCD_DATA_DIR')];
+    const folder = layout.dataFolder(member);
+    const used = settings.get('ETCD_DATA_DIR');
     if (installation?.state === 'installed' && used !== folder)
       throw new WizardError(
         'host-unfit',

@@ -71,7 +71,8 @@ export class LocalDriver implements RolloutDriver {
   }
 
   async inspect(): Promise<readonly MemberFacts[]> {
-    const [plan, dir] = [this.#plan, this.#dir];
+    const plan = this.#plan;
+    const dir = this.#dir;
     const pids = await requireLocalPids(
       dir,
       plan.members.map(({ name }) => name),
@@ -173,7 +174,8 @@ export class LocalDriver implements RolloutDriver {
   }
 
   async #start({ kind, member: name, scope }: HostStep, variables: Variables): Promise<void> {
-    const [dir, member] = [this.#dir, this.#member(name)];
+    const dir = this.#dir;
+    const member = this.#member(name);
     const launch = await buildLaunchCommand(this.#plan, member, dir);
     // A member that an interrupted command has started may still run.
     await stopMember(dir, name);

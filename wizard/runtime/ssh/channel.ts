@@ -57,7 +57,8 @@ export async function runOnChannel(
   const { input = [], output = collectText, signal, timeoutMs = defaultTimeoutMs } = options;
   const timeout = AbortSignal.timeout(timeoutMs);
   const child = channel.spawn(command, AbortSignal.any([signal, timeout]), options.isSeparate);
-  const [consumed, errors] = [output(child.stdout), collectText(child.stderr)];
+  const consumed = output(child.stdout);
+  const errors = collectText(child.stderr);
   // It is awaited below, unless the command fails.
   consumed.catch(() => undefined);
   // A command that exits early reports the cause on stderr.

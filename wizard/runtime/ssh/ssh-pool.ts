@@ -36,7 +36,8 @@ export class SshPool {
 
   /** Returns the connection to a member's host, which is opened on first use. */
   connectionTo(plan: SshPlan, member: SshTarget, dir: string): HostConnection {
-    const [destination, args] = [member.ssh ?? member.host, sshArguments(plan, member, dir)];
+    const destination = member.ssh ?? member.host;
+    const args = sshArguments(plan, member, dir);
     const isLocal = runsOnThisMachine(member);
     const key = JSON.stringify([member.name, isLocal || [destination, args]]);
     const connection =

@@ -37,7 +37,8 @@ export function sshArguments({ cluster: { ssh = {} } }: SshPlan, member: SshTarg
   const { user, port, key, jump, config } = ssh;
   const destination = member.ssh ?? member.host;
   // With -l and -p, ssh would ignore the member's own user and port.
-  const [hasUser, hasPort] = [destination.includes('@'), /^ssh:\/\/.*:\d+$/.test(destination)];
+  const hasUser = destination.includes('@');
+  const hasPort = /^ssh:\/\/.*:\d+$/.test(destination);
   return [
     ...(config === undefined ? [] : ['-F', pathFrom(dir, config)]),
     ...(user === undefined || hasUser ? [] : ['-l', user]),

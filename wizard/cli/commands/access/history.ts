@@ -76,7 +76,8 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
 async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: AccessHistory): Promise<void> {
   const observed = await observeStore(openWorkspace(context, plan), {});
   if ('unknown' in observed) return;
-  const [{ roles, users }, log] = [observed.store, accessLog(history)];
+  const { roles, users } = observed.store;
+  const log = accessLog(history);
   const loggedRoles = (user: string): string[] => log.users.get(user)?.open.map(({ role }) => role) ?? [];
   const differing = [
     ...[...new Set([...roles.keys(), ...log.roles.keys()])].filter(

@@ -193,7 +193,8 @@ function mistakesIn(given: Options<'cert list'>): readonly Finding[] {
 }
 
 /** Below these limits the remaining days are shown in yellow and in red. */
-const [yellowDays, redDays] = [30, 7];
+const yellowDays = 30;
+const redDays = 7;
 
 export const ledgerEntryJson = (entry: LedgerEntry, now: Date): object => ({
   ...entry,

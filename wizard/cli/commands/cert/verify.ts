@@ -71,7 +71,8 @@ async function verifyPaths(
   });
   skipped.forEach(skip);
   const authority = authorityPaths(dir);
-  const [ca, asked] = [resolveOptionalPath(given.ca), resolveOptionalPath(given.crl)];
+  const ca = resolveOptionalPath(given.ca);
+  const asked = resolveOptionalPath(given.crl);
   const checked = await mapConcurrent(
     asked === undefined ? lists : [{ path: asked, ca: subjects[0]?.ca }, ...lists],
     async (list) => ({
@@ -142,7 +143,8 @@ function conclude(
 ): ExitCode {
   const count = (severity: string): number =>
     verified.flatMap(({ findings }) => findings).filter((finding) => finding.severity === severity).length;
-  const [errors, warnings] = [count('error'), count('warning')];
+  const errors = count('error');
+  const warnings = count('warning');
   if (given.json === true) terminal.json({ errors, warnings, verified: verified.map(plain), skipped });
   else {
     for (const each of verified) sayVerified(terminal, each);

@@ -39,10 +39,8 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
   // The originals may have been deleted after they were copied.
   const read = async (path: string | undefined, copy: string): Promise<string | undefined> => {
     if (path === undefined) return undefined;
-    const [original, copied] = [
-      resolve(context.dir, path),
-      resolve(context.dir, portalFolder(plan.portal?.member), copy),
-    ];
+    const original = resolve(context.dir, path);
+    const copied = resolve(context.dir, portalFolder(plan.portal?.member), copy);
     return (
       (await readTextIfPresent(original)) ??
       (await readTextIfPresent(copied)) ??

@@ -60,7 +60,8 @@ export function printInvitation(
 
 /** Says so if the portal is running, but others may be unable to reach it. */
 export async function explainReach(terminal: Terminal, { url }: PortalEndpoint): Promise<void> {
-  const [host, port] = [hostOfUrl(new URL(url)), httpsPortOf(new URL(url))];
+  const host = hostOfUrl(new URL(url));
+  const port = httpsPortOf(new URL(url));
   if (isLoopback(host)) terminal.say('\nThe link works on this machine only.');
   else if ((await currentTransport().socketFor(host, port)) !== undefined)
     terminal.warn(

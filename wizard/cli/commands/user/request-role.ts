@@ -13,7 +13,8 @@ export async function requestRoleCommand(
   { terminal, signal, now }: Context,
   given: Options<'user request'>,
 ): Promise<void> {
-  const [folder, [role, ...more]] = [resolve(given.name), given.role ?? []];
+  const folder = resolve(given.name);
+  const [role, ...more] = given.role ?? [];
   const { reason = '' } = given;
   if (
     role === undefined ||

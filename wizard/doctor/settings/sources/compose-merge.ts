@@ -92,7 +92,8 @@ async function firstExisting(folder: string, names: readonly string[]): Promise<
 
 /** In the order in which they apply. */
 async function projectPaths({ path }: SourceFile, dotenv: Environment, files: SourceFiles): Promise<string[]> {
-  const [folder, name] = [dirname(path), basename(path)];
+  const folder = dirname(path);
+  const name = basename(path);
   const following: string[] = [];
   for (const other of files.unused().filter(({ format }) => format === 'compose')) {
     const isPart = overrideNames.includes(basename(other.path)) || isFragment(readServices(other, files));

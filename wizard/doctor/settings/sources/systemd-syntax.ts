@@ -18,7 +18,9 @@ function isContinued(line: string): boolean {
 /** The lines of a unit, without comments and section headers. */
 export function unitLines(text: string): UnitLine[] {
   const lines: UnitLine[] = [];
-  let [section, pending, number] = ['', '', 0];
+  let section = '';
+  let pending = '';
+  let number = 0;
   for (const [index, line] of `${text}\n`.split('\n').entries()) {
     if (isComment(line)) continue;
     if (pending === '') number = index + 1;

@@ -35,7 +35,8 @@ const rootOf = (path: string): string | undefined =>
 async function partsOf(file: SourceFile, files: SourceFiles): Promise<{ name: string; parts: SourceFile[] }> {
   const isDropIn = dirname(file.path).endsWith('.service.d');
   const unitPath = isDropIn ? dirname(file.path).slice(0, -'.d'.length) : file.path;
-  const [name, root] = [basename(unitPath), rootOf(file.path)];
+  const name = basename(unitPath);
+  const root = rootOf(file.path);
   const folders = root === undefined ? [dirname(unitPath)] : unitFolders.map((folder) => root + folder);
   const dropIns = new Map<string, string>();
   for (const folder of folders.map((each) => join(each, `${name}.d`))) {

@@ -36,10 +36,12 @@ export async function readInstallation(folder: string): Promise<HostInstallation
   const listener = settings.ETCD_LISTEN_CLIENT_URLS?.split(',').at(-1) ?? '';
   if (member === undefined || dataFolder === undefined || cluster === undefined || !URL.canParse(listener))
     return undefined;
-  const [host, port] = [hostOfUrl(new URL(listener)), httpsPortOf(new URL(listener))];
+  const host = hostOfUrl(new URL(listener));
+  const port = httpsPortOf(new URL(listener));
   const local = isUnspecified(host) ? '127.0.0.1' : host;
   const peers = (settings.ETCD_INITIAL_CLUSTER ?? '').split(',').map((entry) => entry.split('='));
-  const [certificate, key] = [join(folder, upkeepFiles.certificate), join(folder, upkeepFiles.key)];
+  const certificate = join(folder, upkeepFiles.certificate);
+  const key = join(folder, upkeepFiles.key);
   return {
     folder,
     cluster,
@@ -81,7 +83,8 @@ export async function readHostCa({ folder }: HostInstallation): Promise<Certific
 
 /** The key ID of the CA that issued the member's certificate. @throws WizardError `files-refused` · PkiError */
 export async function readHostAuthority({ folder }: HostInstallation): Promise<string> {
-  const [path, caPath] = [join(folder, memberFiles.serverCertificate), join(folder, memberFiles.ca)];
+  const path = join(folder, memberFiles.serverCertificate);
+  const caPath = join(folder, memberFiles.ca);
   const [leaf, ...chain] = await readCertificates(path);
   const issuer = [...chain, ...(await readCertificates(caPath))].find((ca) => isSignedBy(leaf, ca));
   if (issuer === undefined) throw new WizardError('files-refused', `${path} was not issued by a CA in ${caPath}`);

@@ -64,7 +64,8 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
 
   /** @returns the admission, and its code */
   async authorize(account: OidcAccount): Promise<Admission & { readonly secret: string }> {
-    const [context, settings] = [this.#context, this.#settings];
+    const context = this.#context;
+    const settings = this.#settings;
     const { subject, refreshToken } = account;
     const name = await resolveAccountUser(context, settings, account);
     const known = await context.accounts.find(name);
@@ -182,7 +183,8 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   }
 
   async #refresh(name: string): Promise<void> {
-    const [context, settings] = [this.#context, this.#settings];
+    const context = this.#context;
+    const settings = this.#settings;
     const { accounts } = context;
     const found = await accounts.find(name);
     if (found === undefined) throw signedOutError(`${name} was removed`);
