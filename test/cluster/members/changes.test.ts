@@ -82,6 +82,13 @@ test('only learners are promoted, and updating the URLs does not promote', (t) =
   t.is(members.member(id)?.isLearner, false);
 });
 
+test("an update may keep a member's own URL, but not take another's", (t) => {
+  const { members, change, first } = cluster();
+  const own = members.member(first)?.peerUrls ?? [];
+  t.is(change({ kind: 'member-update', id: first, peerUrls: [...own, 'https://m9:2380'] }), 'done');
+  t.not(change({ kind: 'member-update', id: first, peerUrls: servers.flatMap(({ peerUrls }) => peerUrls) }), 'done');
+});
+
 test('with strict checks the started members must keep a majority; the last voter cannot be removed', (t) => {
   const { change, first, second, third } = cluster();
   t.is(change(add()), 'done');

@@ -162,6 +162,10 @@ openssl.test('concurrent revocations both reach the CRL, and an interrupted one 
   t.true(list.number > before);
   t.is(Date.parse(list.nextUpdate) - Date.parse(list.thisUpdate), 30 * 86_400_000);
   t.deepEqual([list.pending, revoked, copies[0].state], [false, 3, 'current']);
+
+  t.is((await cert('crl', '--renew')).code, 0);
+  const next = JSON.parse((await cert('crl', '--json')).stdout).list;
+  t.is(Date.parse(next.nextUpdate) - Date.parse(next.thisUpdate), 30 * 86_400_000, 'later lists keep the validity');
 });
 
 openssl.test(

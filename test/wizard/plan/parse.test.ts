@@ -188,6 +188,13 @@ const refusals: readonly (readonly [title: string, text: string, findings: reado
     ],
   ],
   [
+    'peer ports that clash on a peer network',
+    plan(
+      '  - { name: m1, host: 10.0.0.1, peerHost: 10.1.0.1 }\n  - { name: m2, host: 10.0.0.2, peerHost: 10.1.0.1 }\n  - { name: m3, host: 10.0.0.3 }\n',
+    ),
+    ['5:5: members[1].peerPort: port 2380 on 10.1.0.1 is used twice: peer port of m2, peer port of m1'],
+  ],
+  [
     'a metrics port that clashes',
     plan('  - { name: m1, host: 10.0.0.1, peerPort: 2381 }\n').replace('demo', 'demo, run: systemd'),
     ['4:5: members[0].clientPort: port 2381 on 10.0.0.1 is used twice: metrics port of m1, peer port of m1'],
