@@ -58,8 +58,26 @@ access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /ap
       makeDue: () => utimes(certificate, 0, 0),
     };
   };
-  return { machine, addKit };
+  return { booted, machine, addKit, quorate, done };
 }
+
+withSchedulers.serial('one pasted line and the code read a key, and set up a kit that renews itself', async (t) => {
+  t.timeout(600_000);
+  const { booted, machine, quorate, done } = await portalAndMachine(t);
+  await done('kv', 'put', '/app/first', 'value');
+  const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout);
+  const logIn = await addAccount(booted, machine, 'ann');
+  // Neither Quorate nor Node.js is in her PATH.
+  const tools = 'mkdir bin && ln -s /usr/bin/* bin/ && rm -f bin/node* bin/quorate && PATH=$PWD/bin';
+  const screen = await logIn(`${tools} && printf '${code}\\n\\n' | script -qec ${quoteShell(terminal)} /dev/null`);
+  t.regex(screen, /^\/app\/first\s+connected to demo as ann\s.*timer .* renews this kit from now on/ms);
+
+  const serial = (): Promise<string> => logIn('openssl x509 -noout -serial -in demo-ann-*/ann.crt');
+  const first = await serial();
+  await logIn("touch -d @0 demo-ann-*/ann.crt && systemctl --user start 'quorate*.service' --all");
+  t.not(await serial(), first);
+  t.is(await logIn('cd demo-ann-* && . ./ann.env && etcdctl put /app/second 1'), 'OK\n');
+});
 
 withSchedulers.serial("a service's kit renews after a logout and a reboot", async (t) => {
   t.timeout(1_200_000);
