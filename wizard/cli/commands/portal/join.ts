@@ -52,11 +52,11 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
 
   const validity = pluralize(offer.days, 'day');
   const isRenewable = offer.renewable !== false;
-  const isScheduled = isGuided && isRenewable && (await offerRenewal(context, folder, validity));
-  terminal.done(`${isScheduled ? 'it renews automatically' : `valid for ${validity}`}; next:`);
+  const scheduling = isGuided && isRenewable ? await offerRenewal(context, folder, validity) : 'not-tried';
+  terminal.done(`${scheduling === 'scheduled' ? 'it renews automatically' : `valid for ${validity}`}; next:`);
   terminal.sayCommands(firstCommands(kit, folder));
   await explainMissingClient(terminal);
-  if (isRenewable) explainRenewal(terminal, folder, isScheduled);
+  if (isRenewable) explainRenewal(terminal, folder, scheduling);
   else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
 }
 

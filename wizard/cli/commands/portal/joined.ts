@@ -29,12 +29,17 @@ export async function testConnection({ terminal, signal }: Context, folder: stri
   return problem === undefined;
 }
 
-/** @returns whether renewal is automatic now */
-export async function offerRenewal({ terminal, signal }: Context, folder: string, validity: string): Promise<boolean> {
-  if (!(await confirm(`The certificate is valid for ${validity}. Renew it automatically?`))) return false;
-  const isScheduled = await scheduleRenewal(folder, signal);
-  if (!isScheduled) terminal.warn(`automatic renewal does not work yet, so the kit expires in ${validity}`);
-  return isScheduled;
+export type Scheduling = 'scheduled' | 'not-tried' | 'failed';
+
+export async function offerRenewal(
+  { terminal, signal }: Context,
+  folder: string,
+  validity: string,
+): Promise<Scheduling> {
+  if (!(await confirm(`The certificate is valid for ${validity}. Renew it automatically?`))) return 'not-tried';
+  if (await scheduleRenewal(folder, signal)) return 'scheduled';
+  terminal.warn(`automatic renewal does not work yet, so the kit expires in ${validity}`);
+  return 'failed';
 }
 
 export function firstCommands({ name, example }: JoinedKit, folder: string): string {
@@ -51,9 +56,10 @@ export async function explainMissingClient(terminal: Terminal): Promise<void> {
   terminal.say(`etcdctl is not installed; to get it: ${packaged ?? releases}`);
 }
 
-export function explainRenewal(terminal: Terminal, folder: string, isScheduled: boolean): void {
+/** After a failure, the script has said what to do. */
+export function explainRenewal(terminal: Terminal, folder: string, scheduling: Scheduling): void {
   const script = `sh ${quoteShellIfNeeded(join(folder, 'renew.sh'))}`;
-  if (!isScheduled) {
+  if (scheduling === 'not-tried') {
     terminal.say('to renew it automatically, run this once:');
     terminal.sayCommands(isWindows ? dailyRenewalCommands.powershell : `${script} --daily`);
   }
