@@ -10,7 +10,7 @@ const commandsWithoutDir = ['serve', 'join', 'program', 'completion', 'version',
 
 /** Help texts, and what is read by users of a kit, in the portal, or on a member's host. */
 const filesWithoutDir = [
-  /catalogue\.ts$|\/commands\/command\.ts$|\/cli\/help\.ts$/,
+  /\/cli\/(catalogue\/\w+|command|help)\.ts$/,
   /\/portal\/(server|client|enrolment)\/|\/portal\/files\.ts$/,
   /\/(try-kit|kit-archive|kit-folder|user\/kit)\.ts$/,
   /\/on-host[/.]/,

@@ -2,7 +2,7 @@
 
 export const introduction = `# Commands
 
-<!-- Generated from wizard/cli/catalogue/catalogue.ts by \`npm run test:update\`. Do not edit. -->
+<!-- Generated from wizard/cli/catalogue/ by \`npm run test:update\`. Do not edit. -->
 
 In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page, and \`quorate help --all\` lists them.
 
