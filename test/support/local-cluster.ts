@@ -67,6 +67,13 @@ access:
 `;
 }
 
+/** On hosts, the client port + 2 is the metrics port. Other tests of the file take ports meanwhile. */
+async function memberPorts(): Promise<{ readonly clientPort: number; readonly peerPort: number }> {
+  const clientPort = await freePort();
+  const next = await freePort();
+  return { clientPort, peerPort: next === clientPort + 2 ? await freePort() : next };
+}
+
 /** Until a signal ends it. */
 const runsOn = ([command, ...options]: readonly string[]): boolean =>
   command === 'serve' || (command === 'up' && !options.some((option) => ['-d', '--detach'].includes(option)));
@@ -78,8 +85,7 @@ export async function plannedCluster(
 ): Promise<TestCluster> {
   mkdirSync(dir, { recursive: true });
   const members = [];
-  for (let number = 1; number <= count; number += 1)
-    members.push({ name: `m${number}`, clientPort: await freePort(), peerPort: await freePort() });
+  for (let number = 1; number <= count; number += 1) members.push({ name: `m${number}`, ...(await memberPorts()) });
   const plan = join(dir, 'quorate.yaml');
   writeFileSync(plan, planText(count, engine, members));
   // A suggested command names DIR itself, and is run as it is.
