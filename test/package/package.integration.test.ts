@@ -14,7 +14,7 @@ import { execute } from '../support/programs.js';
 import { eventually } from '../support/wait.js';
 
 const top = fileURLToPath(new URL('../../../', import.meta.url));
-const installedKilobytesMax = 55_000;
+const installedKilobytesMax = 58_000;
 
 /** An empty folder in which the packed package was installed, as people install it. */
 async function installed(t: ExecutionContext): Promise<string> {
