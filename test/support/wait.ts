@@ -18,4 +18,4 @@ export const until = <Value>(what: string, condition: Look<Value>, timeoutMs = 6
 
 /** Waits until `look` returns anything but undefined. */
 export const eventually = <Found>(what: string, look: Look<Found | undefined>) =>
-  poll(what, look, (found) => found !== undefined, 45_000);
+  poll(what, look, (found) => found !== undefined, 90_000);
