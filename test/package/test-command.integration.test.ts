@@ -33,7 +33,7 @@ test('npm test runs files on the current source, and resumes with those that hav
   await rm(join(clone, 'dist/wizard/index.js'));
   const restored = await npmTest(...fileByFile, '--resume');
   t.is(restored.code, 0, restored.printed);
-  t.regex(restored.printed, /\[1\/1\] wizard\/cli\/wrap\n.*1 passed now, 1 earlier, 0 failed/s);
+  t.regex(restored.printed, /\[1\/1\] wizard\/cli\/wrap\.integration\n.*1 passed now, 1 earlier, 0 failed/s);
   t.is(await compiledAt(), before, 'an unchanged file keeps its output');
 
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
