@@ -1,7 +1,8 @@
-import { readFile, utimes, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
+import which from 'which';
 import { quoteShell } from '#templates';
 import { execute } from '../support/programs.js';
 import { adminIn, withCommandHost } from './quorate.js';
@@ -67,8 +68,10 @@ withSchedulers.serial('one pasted line and the code read a key, and set up a kit
   await done('kv', 'put', '/app/first', 'value');
   const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout);
   const logIn = await addAccount(booted, machine, 'ann');
+  await copyFile(await which('etcdctl'), join(machine.disk, 'home/ann/etcdctl'));
   // Neither Quorate nor Node.js is in her PATH.
-  const tools = 'mkdir bin && ln -s /usr/bin/* bin/ && rm -f bin/node* bin/quorate && PATH=$PWD/bin';
+  const tools =
+    'mkdir bin && ln -s /usr/bin/* bin/ && rm -f bin/node* bin/quorate && ln -sf ~/etcdctl bin/ && PATH=$PWD/bin';
   const screen = await logIn(`${tools} && printf '${code}\\n\\n' | script -qec ${quoteShell(terminal)} /dev/null`);
   t.regex(screen, /^\/app\/first\s+connected to demo as ann\s.*timer .* renews this kit from now on/ms);
 
@@ -76,7 +79,7 @@ withSchedulers.serial('one pasted line and the code read a key, and set up a kit
   const first = await serial();
   await logIn("touch -d @0 demo-ann-*/ann.crt && systemctl --user start 'quorate*.service' --all");
   t.not(await serial(), first);
-  t.is(await logIn('cd demo-ann-* && . ./ann.env && etcdctl put /app/second 1'), 'OK\n');
+  t.is(await logIn('cd demo-ann-* && . ./ann.env && ~/etcdctl put /app/second 1'), 'OK\n');
 });
 
 withSchedulers.serial("a service's kit renews after a logout and a reboot", async (t) => {
