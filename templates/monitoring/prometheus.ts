@@ -301,7 +301,7 @@ function portalAlerts(monitored: MonitoredCluster): readonly Alert[] {
       when: `quorate_portal_waiting_requests${labelSelector({ job: portalJobName(monitored) })} > 0`,
       summary: '{{ $value }} requests for access wait for an administrator',
       runbook:
-        'on the machine with DIR: quorate user list; then quorate user approve NAME, or quorate user reject NAME',
+        'on the machine with DIR: quorate access requests; then quorate user approve NAME, or quorate user reject NAME',
     },
   ];
 }
