@@ -12,15 +12,16 @@ function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: Us
   const role = quoteIfNeeded(step.role);
   if (!('permission' in step)) return `${step.does === 'add-role' ? 'added' : 'deleted'} role ${role}`;
   const rights = toEffectivePermissions([step.permission]);
-  if (step.does === 'revoke') return `revoked ${formatPermissions(rights).join(', ')} from role ${role}`;
+  const permission = formatPermissions(rights).join(', ');
+  if (step.does === 'revoke') return `revoked ${permission} from role ${role}`;
   // The store has one permission for each range, so a grant may also narrow one.
   const before = toEffectivePermissions(
     (live.roles.get(step.role) ?? []).filter((each) => sameRange(each, step.permission)),
   );
   const lost = formatPermissions(subtractPermissions(before, rights));
   const gains = formatPermissions(subtractPermissions(rights, effectiveRolePermissions(live, step.role))).length > 0;
-  const granted = `granted role ${role} ${step.permission.access}`;
-  if (lost.length === 0) return gains ? granted : `role ${role} keeps ${formatPermissions(rights).join(', ')}`;
+  const granted = `granted role ${role} ${permission}`;
+  if (lost.length === 0) return granted;
   return `${gains ? `${granted}, and ` : ''}revoked ${lost.join(', ')} from role ${role}`;
 }
 

@@ -28,7 +28,7 @@ judge('etcd').test('up applies users and roles to etcd, and bootstrap recreates 
   await client.auth.roleDelete('writer');
   t.deepEqual(await done(), [
     'added role writer',
-    'granted role writer readwrite',
+    'granted role writer readwrite prefix /app/',
     'added user app',
     'granted user app role writer',
   ]);
