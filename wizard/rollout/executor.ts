@@ -214,7 +214,7 @@ export class RolloutExecutor {
       );
     // Further lines are the member's log, which has been printed already.
     const [reason] = cause.message.split('\n');
-    const hint = `fix the cause in the log above, then run ${command('deploy')} again`;
+    const hint = `fix the cause above, then run ${command('deploy')} again`;
     return new WizardError(cause.code, `${names.join(', ')} failed with the new release: ${reason}\n${outcome}`, {
       cause,
       hint,

@@ -125,3 +125,22 @@ export function lastExitReason(lines: readonly string[]): ExitReason | undefined
   if (lines[at]?.startsWith(errorStart) !== true) return etcdExitReason(lines.slice(at));
   return finalError([lines[at] ?? '', ...lines.slice(at + 1, at + 5).filter(isErrorField)]);
 }
+
+/** @example `12:00:01 warn: lost connection to peer name=m3` */
+export function plainLine(line: string): string {
+  try {
+    const { level, ts, msg, ...fields }: Record<string, unknown> = JSON.parse(line);
+    if (typeof msg !== 'string') return line;
+    const time = typeof ts === 'string' ? `${ts.slice(11, 19)} ` : '';
+    const rest = Object.entries(fields).map(
+      ([name, value]) => ` ${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
+    );
+    return `${time}${level}: ${msg}${rest.join('')}`;
+  } catch {
+    return line;
+  }
+}
+
+/** Indented, and without JSON. */
+export const formatLogLines = (lines: readonly string[]): string =>
+  lines.map((line) => `  ${plainLine(line)}`).join('\n');

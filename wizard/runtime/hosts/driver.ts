@@ -14,13 +14,13 @@ import type {
   RolloutRequest,
   RolloutStep,
 } from '../driver.js';
-import { hostRemedy, mentionsOtherCluster } from '../log-patterns.js';
+import { formatLogLines, hostRemedy, mentionsOtherCluster } from '../log-patterns.js';
 import { asHostError, unusableHostsError } from '../ssh/connect.js';
 import { allowTunnels } from './allow-tunnels.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
 import { type HostProbe, parseHostFacts } from './facts.js';
-import type { HostContext } from './host.js';
+import type { Host, HostContext } from './host.js';
 import { checkAddress, checkHost, hostWarnings } from './host-checks.js';
 import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
@@ -136,7 +136,7 @@ export class HostDriver implements RolloutDriver {
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
       ...(lacksAddress ? [] : ofNetwork),
     ]);
-    for (const warning of new Set(checks.flatMap(hostWarnings))) report.say(`warning: ${warning}`);
+    for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
     // During a take-over the data is still in its old folder.
     const lost = targets.filter(
@@ -182,7 +182,7 @@ export class HostDriver implements RolloutDriver {
       await delay(crashPollMs, undefined, { signal });
       // Whether the member is healthy does not depend on SSH.
       const { crashes, hasFailed } = parseHostFacts(await host.run('process').catch(() => ''));
-      const hint = 'its log above shows why';
+      const hint = 'the lines above show why';
       if (hasFailed) throw new WizardError('unhealthy', `${name} has exited`, { hint });
       if (crashes - before >= maxCrashes)
         throw new WizardError('unhealthy', `${name} exited ${crashes - before} times`, { hint });
@@ -203,16 +203,10 @@ export class HostDriver implements RolloutDriver {
     const { report } = this.#context;
     let hint: string | undefined;
     for (const name of names) {
-      const log = await this.#target(name)
-        .host.run('log')
-        .then(
-          (text) => `ends with:\n${text}`,
-          (error: Error) => `can't be read: ${error.message.replace(`${name}: `, '')}`,
-        );
-      report.say(`the log of ${name} ${log}`.trimEnd());
-      // A stack trace may have pushed the error out of those lines.
-      const reason = await readExitReason(this.#target(name).host).catch(() => undefined);
-      if (reason !== undefined) report.say(`${name} last exited with: ${reason.text}`);
+      const { host } = this.#target(name);
+      const log = await describeLog(host);
+      const reason = await readExitReason(host).catch(() => undefined);
+      report.say(reason === undefined ? `the log of ${name} ${log}` : `${name} exited with: ${reason.text}`);
       const remedy = reason && hostRemedy(reason);
       hint ??= remedy && `on the host of ${name}, ${remedy}; then run the same command again`;
       if (names.length === 1 && this.#context.plan.members.length > 1 && mentionsOtherCluster(log))
@@ -259,10 +253,18 @@ export class HostDriver implements RolloutDriver {
     );
     await mapConcurrent(kept, async ({ member, host, facts }) => {
       if (parseHostFacts(await host.run('process')).invocation === facts.invocation) return;
-      const log = await host.run('log');
-      this.#context.report.say(
-        `warning: ${member.name} restarted unexpectedly during the deployment; its log ends with:\n${log}`.trimEnd(),
-      );
+      const log = await describeLog(host);
+      this.#context.report.warn(`${member.name} restarted unexpectedly during the deployment; its log ${log}`);
     });
+  }
+}
+
+/** Completes the sentence "its log …". */
+async function describeLog(host: Host): Promise<string> {
+  try {
+    const lines = (await host.run('log')).trimEnd().split('\n');
+    return `ends with:\n${formatLogLines(lines)}`;
+  } catch (error) {
+    return `can't be read: ${(error as Error).message.replace(`${host.member.name}: `, '')}`;
   }
 }

@@ -1,7 +1,7 @@
 import { appendFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runFolder } from '../../workspace/layout.js';
-import { type ExitReason, finalError } from '../log-patterns.js';
+import { type ExitReason, finalError, formatLogLines, plainLine } from '../log-patterns.js';
 
 // Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.
 
@@ -22,21 +22,6 @@ async function textSince(path: string, from: number, maxBytes: number): Promise<
     return buffer.toString('utf8', 0, bytesRead);
   } finally {
     await file.close();
-  }
-}
-
-/** @example `12:00:01 warn: lost connection to peer name=m3` */
-function plainLine(line: string): string {
-  try {
-    const { level, ts, msg, ...fields }: Record<string, unknown> = JSON.parse(line);
-    if (typeof msg !== 'string') return line;
-    const time = typeof ts === 'string' ? `${ts.slice(11, 19)} ` : '';
-    const rest = Object.entries(fields).map(
-      ([name, value]) => ` ${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
-    );
-    return `${time}${level}: ${msg}${rest.join('')}`;
-  } catch {
-    return line;
   }
 }
 
@@ -62,13 +47,7 @@ export async function readExitReason(dir: string, name: string, from: number): P
   const error = finalError(lines);
   if (error !== undefined) return error;
   if (lines.length === 0) return { text: 'its log is empty', isTail: true };
-  return {
-    isTail: true,
-    text: `last lines of its log:\n${lines
-      .slice(-tailLines)
-      .map((line) => `  ${plainLine(line)}`)
-      .join('\n')}`,
-  };
+  return { isTail: true, text: `last lines of its log:\n${formatLogLines(lines.slice(-tailLines))}` };
 }
 
 /** The error with which its last run exited; undefined if it was stopped or killed, or is running. */
