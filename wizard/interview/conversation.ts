@@ -223,7 +223,7 @@ async function proposeSetup(conversation: Conversation, state: InterviewState): 
   const { answers } = state;
   const { plan, warnings } = planFromAnswers(answers, await serverFacts(answers, checks));
   const setup = await setupFromAnswers(plan, answers, checks);
-  warnOfUnusedPrograms(conversation, plan, answers);
+  reportUnusedPrograms(conversation, plan, answers);
   await warnOfImageObstacle(conversation, answers);
   if (given.dryRun === true) return setup;
   showSummary(context, setup, warnings);
@@ -242,11 +242,15 @@ async function setupFromAnswers(plan: Plan, answers: Answers, checks: SetupCheck
   };
 }
 
-function warnOfUnusedPrograms({ context, given }: Conversation, plan: Plan, answers: Answers): void {
+/** A user who is asked can still choose servers. A script would get another program than the one that it names. */
+function reportUnusedPrograms({ context, given, asks }: Conversation, plan: Plan, answers: Answers): void {
   if (!runsLocally(plan)) return;
-  for (const option of ['etcd', 'node'] as const)
-    if (given[option] !== undefined && answers[option] === undefined)
-      context.terminal.warn(`--${option} has no effect: members on this machine use the programs that it has`);
+  for (const program of ['etcd', 'node'] as const) {
+    if (given[program] === undefined || answers[program] !== undefined) continue;
+    const what = `--${program} has no effect: members on this machine use the ${program} that it has`;
+    if (!asks) throw usageError(what, `omit --${program}; to use another ${program}, put its folder first in PATH`);
+    context.terminal.warn(what);
+  }
 }
 
 async function warnOfImageObstacle({ context, checks }: Conversation, answers: Answers): Promise<void> {

@@ -108,7 +108,7 @@ judge('tmux', 'openssl').test("the wizard writes only files, under the company's
   t.true(existsSync(join(dir, 'members/m1/etc/kubernetes/manifests/m1.yaml')));
 });
 
-judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => {
+judge('ssh', 'etcd').test('init with bad hosts or answers writes nothing', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   for (const [line, code, message] of [
     [`init ${unreachable} --yes`, 1, /Connection refused.*add --files-only/s],
@@ -119,6 +119,8 @@ judge('ssh').test('init with bad hosts or answers writes nothing', async (t) => 
     ['init 127.0.0.1:2379 --files-only', 2, /without ports/],
     ['init 127.0.0.1 --files-only --etcd 3.6.0', 2, /installs no programs/],
     ['init 127.0.0.1 --files-only --members 3', 2, /differs from the number of hosts/],
+    ['init --etcd 3.6.0 --yes', 2, /use the etcd that it has\nhint: omit --etcd/],
+    ['init --node 24.0.0 --yes', 2, /use the node that it has/],
     ['init --members 2 --yes', 2, /not 1, 3, 5 or 7/],
     ['--yes statsu', 2, /unexpected "statsu" after an option/],
   ] as const) {

@@ -13,7 +13,8 @@ export const setupCommands = {
       '--engine <engine>': 'included, which is the default, or etcd',
       '--for <application>':
         'create the user and role for app, which is the default, kubernetes, patroni, coredns or traefik',
-      '--etcd <file>': 'use this etcd: a version to download, an official archive, or the binary',
+      '--etcd <file>':
+        'the etcd for the servers, or for this machine if it has none: a version to download, an official archive, or the binary',
       '--node <file>': 'the Node.js for the servers: an official archive, or a version to download',
       '--answers <file>': 'take the answers from a plan file; - reads it from stdin',
       ...yesOption,
