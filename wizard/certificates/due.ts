@@ -31,6 +31,8 @@ export interface Observation {
   readonly kind: EntryKind;
   /** Unique: `app`, `m1/server`, `API server on cp1`. */
   readonly name: string;
+  /** For tables and pages, if the name has a serial number. */
+  readonly label?: string;
   /** For sentences; by default `the certificate of NAME (WHERE)`. */
   readonly title?: string;
   /** A file in DIR, an endpoint, a host, or a record. */

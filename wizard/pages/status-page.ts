@@ -12,12 +12,13 @@ import {
 import { enginesByName } from '../engine/engines.js';
 import {
   type CertificateReport,
+  certificateLabel,
   formatDaysLeft,
   isRenewalDue,
   type MemberReport,
   type StatusReport,
 } from '../operations/health/report.js';
-import { formatMegabytes, pluralize } from '../util/format.js';
+import { formatMegabytes, formatTimestamp, pluralize } from '../util/format.js';
 import { html, type Markup, renderPage } from './page.js';
 
 /** Users and permissions, and where they were read. */
@@ -77,7 +78,7 @@ export function statusPage(
   return renderPage(
     `${cluster}: ${word}`,
     html`<h1>${cluster} <span class="badge ${healthy ? 'good' : 'bad'}">${word}</span></h1>
-<p class="quiet">${enginesByName[engine].title}, as of ${now.toISOString()}</p>
+<p class="quiet">${enginesByName[engine].title}, as of ${formatTimestamp(now.toISOString())} UTC</p>
 <h2>Problems</h2>
 ${problemList(findings)}
 <h2>Members</h2>
@@ -131,10 +132,10 @@ function bar(certificate: CertificateReport, span: Span, now: Date): Markup {
 }
 
 const row = (certificate: CertificateReport, span: Span, now: Date): Markup => {
-  const { name, path, reason } = certificate;
+  const { path, reason } = certificate;
   const today = percent(fractionOf(now.getTime(), span));
   return html`
-<div class="life"><span class="name" title="${path}">${name}</span>
+<div class="life"><span class="name" title="${path}">${certificateLabel(certificate)}</span>
 <div class="track">${bar(certificate, span, now)}<div class="now" style="left: ${today}"></div></div>
 <span class="left">${formatDaysLeft(certificate)}${reason === undefined ? '' : `: ${reason}`}</span></div>`;
 };
@@ -172,6 +173,6 @@ export const matrixPage = (matrix: AccessMatrix, title: string, at: Date): strin
   renderPage(
     title,
     html`<h1>${title}</h1>
-<p>${pluralize(matrix.rows.length, 'user')}, ${pluralize(matrix.ranges.length, 'key range')}, as of ${at.toISOString()}.</p>
+<p>${pluralize(matrix.rows.length, 'user')}, ${pluralize(matrix.ranges.length, 'key range')}, as of ${formatTimestamp(at.toISOString())} UTC.</p>
 ${matrixTable(matrix)}`,
   );

@@ -65,7 +65,7 @@ test('the page escapes names, and loads no external resources', (t) => {
 
 test('the timeline orders certificates by expiry', (t) => {
   const order = [...text.matchAll(/class="name" title="[^"]*">(\w+)</g)].map(([, name]) => name);
-  t.deepEqual(order, ['broken', 'ended', 'soon', 'good', 'authority']);
+  t.deepEqual(order, ['broken', 'ended', 'soon', 'good', 'CA']);
   const bars = [...text.matchAll(/class="bar (\w*)" style="left: ([\d.]+)%; width: ([\d.]+)%"/g)];
   t.deepEqual(
     bars.map(([, kind]) => kind),
@@ -73,6 +73,13 @@ test('the timeline orders certificates by expiry', (t) => {
   );
   for (const [, , left, width] of bars) t.true(Number(left) + Number(width) <= 100.01);
   t.regex(text, /expired 3 days ago/);
+});
+
+test('a certificate that was found is shown with its file, and times have no seconds', (t) => {
+  const found = { ...certificate(`ledger client app ${'7'.repeat(40)}`, -10, 20), label: 'client app (/etc/app.crt)' };
+  const page = statusPage({ ...report, certificates: [found] }, [], { matrix, source: '' }, now);
+  t.regex(page, />client app \(\/etc\/app\.crt\)<\/span>/);
+  t.regex(page, /as of 2030-06-15 12:00 UTC/);
 });
 
 judge('chromium').test("in a browser, the page fits a phone's width, and runs no script from a name", async (t) => {

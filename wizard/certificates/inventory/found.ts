@@ -1,6 +1,6 @@
 // Certificates that an imported CA has issued without Quorate. Their keys are not in DIR, and nothing renews them.
 
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Certificate, Ledger, LedgerEntry } from '#pki';
 import { dayMs, haveSameKey, isNonRegularFile, readCertificates } from '#pki';
 import { command } from '../../errors/hints.js';
@@ -52,6 +52,7 @@ export async function observeFound(
       {
         kind: 'single',
         name: `ledger/${entry.profile}/${name}/${entry.serial}`,
+        label: `${entry.profile} ${name} (${entry.foundAt})`,
         title: `the certificate of ${name} (${entry.foundAt})`,
         where: `serial ${certificate.serial}`,
         certificate,
@@ -86,6 +87,7 @@ export async function observeUnrecorded(
     observed.push({
       kind: 'single',
       name: `client/${quoteIfNeeded(commonName)}/${serial}`,
+      label: `client ${quoteIfNeeded(commonName)} (${basename(path)})`,
       title: `the certificate of ${quoteIfNeeded(commonName)} (${path})`,
       where: path,
       certificate,

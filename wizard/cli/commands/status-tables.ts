@@ -7,6 +7,7 @@ import { command } from '../../errors/hints.js';
 import { areStopped } from '../../operations/health/members.js';
 import {
   type CertificateReport,
+  certificateLabel,
   formatDaysLeft,
   isRenewalDue,
   type MemberReport,
@@ -48,8 +49,7 @@ function memberRows(members: readonly MemberReport[], hasVersions = false): read
 }
 
 const certificateRow = (report: CertificateReport): string[] => [
-  // The JSON output keeps the name `authority`.
-  report.name === 'authority' ? 'CA' : report.name,
+  certificateLabel(report),
   formatDaysLeft(report),
   report.path,
   report.reason ?? (report.kind === 'device' ? 'has stopped renewing' : ''),

@@ -25,6 +25,7 @@ export function reportEntry(entry: InventoryEntry, now: Date, reason = entry.rea
   const { kind, standing, renewedBy, certificate, next } = entry;
   return {
     name: reportName(entry),
+    ...(entry.label !== undefined && { label: entry.label }),
     path: entry.where,
     daysLeft: certificate && daysLeft(certificate, now),
     ...(certificate && {

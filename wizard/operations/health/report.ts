@@ -43,6 +43,8 @@ export interface MemberReport {
 
 export interface CertificateReport extends Partial<Pick<InventoryEntry, 'kind' | 'standing' | 'renewedBy'>> {
   readonly name: string;
+  /** For a certificate that Quorate has not issued: its holder and its file. */
+  readonly label?: string;
   /** A file in DIR, or the endpoint or host that uses it. */
   readonly path: string;
   /** Whole days, negative when it has expired; undefined when it can't be read. */
@@ -101,6 +103,10 @@ export const isServing = ({ state }: MemberReport): boolean => state === 'leader
 /** Whether all members respond, have a leader and agree with each other, without an alarm. */
 export const areOperational = (members: readonly MemberReport[]): boolean =>
   members.every((member) => isWell(member) && member.alarms === undefined && member.isDiverged !== true);
+
+/** The JSON output keeps the name `authority`, and names with a serial number. */
+export const certificateLabel = ({ name, label }: CertificateReport): string =>
+  label ?? (name === 'authority' ? 'CA' : name);
 
 export function formatDaysLeft({ daysLeft, standing, kind = 'file' }: CertificateReport): string {
   if (standing === 'revoked') return 'not valid';
