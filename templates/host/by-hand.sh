@@ -57,14 +57,36 @@ can_open_its_data() {
   done
 }
 
+# systemd also gives a-b.service the drop-ins of a-.service.
+drop_in_folders() {
+  echo "$1.d"
+  stem=${1%.service}
+  while [ "${stem%-*}" != "$stem" ]; do
+    stem=${stem%-*}
+    echo "$stem-.service.d"
+  done
+}
+
 # The drop-ins of the unit $1, whether or not systemd has loaded them. Quorate's own ones in /run last for one start.
 drop_ins() {
-  find "$units/$1.d" "/run/systemd/system/$1.d" "/usr/lib/systemd/system/$1.d" -name '*.conf' |
-    grep -vE '^/run/.*/(taking-over|force-new-cluster)[.]conf$' || true
+  drop_in_folders "$1" | while read -r folder; do
+    find "$units/$folder" "/run/systemd/system/$folder" "/usr/lib/systemd/system/$folder" -name '*.conf' || true
+  done | grep -vE '^/run/.*/(taking-over|force-new-cluster)[.]conf$' || true
+}
+
+# The lines of the drop-in $1, and of its environment files as Environment= lines. An EnvironmentFile= stays if it
+# resets the list, or has a pattern or specifier, since its effect is unknown then.
+expanded_drop_in() {
+  literal='^ *EnvironmentFile *= *-?(/[^*?[%]*[^*?[% ]) *$'
+  grep -vE "$literal" "$1" || true
+  sed -nE "s,$literal,\\1,p" "$1" | while read -r file; do
+    sed -n 's/^ *ETCD_/Environment=ETCD_/p' "$file" 2>/dev/null || true
+  done
 }
 
 overrides_plan() {
-  sed 's/ETCD_UNSUPPORTED_ARCH//g' "$1" | grep -qE '^ *((ExecStart|EnvironmentFile) *=|(Unset)?Environment *=.*ETCD_)'
+  expanded_drop_in "$1" | sed 's/ETCD_UNSUPPORTED_ARCH//g' |
+    grep -qE '^ *((ExecStart|EnvironmentFile) *=|(Unset)?Environment *=.*ETCD_)'
 }
 
 # Any line of a drop-in may keep a unit from starting. That is known only once the unit has started with it.

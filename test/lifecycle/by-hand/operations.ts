@@ -107,7 +107,7 @@ const table = {
     needsHealth: true,
     undoes: experimentOn,
     async run(hosts, host) {
-      await addDropIn(hosts, host, 'limit', 'TasksMax=4000');
+      await addDropIn(hosts, host, 'limit', 'TasksMax=4000\\nEnvironmentFile=-/etc/environment');
       await restart(hosts, host);
     },
   },
