@@ -124,6 +124,11 @@ export class Operator {
       : execute(this.#site.onAdminMachine(process.execPath, this.main, ...args));
   }
 
+  /** `status --json` as a user runs it, who has only this folder. Earlier releases can't do that. */
+  kitStatus(folder: string): Promise<Output> {
+    return this.#site.runCommand(['status', '--json', '--dir', folder], folder);
+  }
+
   /** Runs a command of the current build with a clock that is behind. Only for members on this machine. */
   async runInPast(days: number, args: readonly string[]): Promise<void> {
     const { code, stderr } = await runHere([...args, '--dir', this.dir], -days);

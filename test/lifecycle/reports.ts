@@ -87,6 +87,20 @@ async function checkStatus(world: World): Promise<void> {
   );
 }
 
+/** With the newest kit, which invariants.ts tries with etcdctl. */
+async function checkKitStatus({ clients, operator, outage }: World): Promise<void> {
+  const kit = [...clients.current.values()].at(-1);
+  if (kit === undefined || outage !== undefined) return;
+  const { code, stdout, stderr } = await operator.kitStatus(kit.folder);
+  if (code === 0 && JSON.parse(stdout).name === kit.user) return;
+  throw new Violation('honesty', `status with the kit of ${kit.user} exits with ${code}: ${stdout}${stderr}`, kit.user);
+}
+
 export const checkReports = (world: World): Promise<void> =>
   // A member that was asked during an election responds the next time.
-  allChecks([checkStore(world), checkUserList(world), pRetry(() => checkStatus(world), { retries: 2 })]);
+  allChecks([
+    checkStore(world),
+    checkUserList(world),
+    pRetry(() => checkStatus(world), { retries: 2 }),
+    pRetry(() => checkKitStatus(world), { retries: 2 }),
+  ]);

@@ -1,0 +1,79 @@
+// Joining at a terminal, on a machine that lacks etcdctl or a scheduler.
+import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { temporaryFolder } from '../../support/folders.js';
+import { main } from '../../support/quorate.js';
+import { judge } from '../../support/required-tools.js';
+import { shared } from '../../support/shared-fixture.js';
+import { shell } from '../../support/shell.js';
+import { answer, openPane } from '../../support/tmux.js';
+import { writes } from './kits.js';
+import { runningPortal } from './portal.js';
+
+const sharedPortal = shared(runningPortal);
+const schedulers = ['crontab', 'systemctl', 'launchctl'];
+
+/** A folder for PATH with the system's programs, except for these. */
+function pathWithout(t: ExecutionContext, missing: readonly string[]): string {
+  const folder = join(temporaryFolder(t), 'bin');
+  mkdirSync(folder);
+  const programs = readdirSync('/usr/bin').filter((program) => !missing.includes(program));
+  for (const program of programs) symlinkSync(join('/usr/bin', program), join(folder, program));
+  return folder;
+}
+
+/** Runs a line in a new home folder, types the code, and accepts automatic renewal. */
+async function joinAtTerminal(t: ExecutionContext, line: string, code: string, variables: string) {
+  const home = temporaryFolder(t);
+  const pane = openPane(t, `cd ${home} && export HOME=${home} ${variables} && ${line}`, { columns: 300 });
+  await pane.shows(/code/i);
+  answer(pane, code);
+  await pane.shows(/Renew it automatically\?/);
+  answer(pane, '');
+  const screen = await pane.shows(/ended with 0/);
+  const [, folder = ''] = /this every hour: sh (\S+)\/renew\.sh/.exec(screen) ?? [];
+  return { screen, folder };
+}
+
+/** The user is told once why renewal is not automatic, and the advice works. */
+async function expectOneWorkingHint(t: ExecutionContext, screen: string, path: string): Promise<void> {
+  t.is(screen.match(/cron is not installed/g)?.length, 1, screen);
+  t.notRegex(screen, /--daily/);
+  const [, advice = 'false'] = /run this every hour: (.*)/.exec(screen) ?? [];
+  const { failed, stderr } = await shell(advice, { PATH: path });
+  t.false(failed, stderr);
+}
+
+const { serial } = judge('etcdctl', 'tmux', 'curl', 'openssl');
+
+serial('without etcdctl and cron, the pasted line saves a kit, and claims no test and no renewal', async (t) => {
+  t.timeout(120_000);
+  const { terminal, code } = await (await sharedPortal(t)).invite('ann');
+  const path = pathWithout(t, ['etcdctl', ...schedulers]);
+  const { screen, folder } = await joinAtTerminal(t, terminal, code, `PATH=${path}`);
+  t.regex(screen, /not tested, because etcdctl is not installed/);
+  t.notRegex(screen, /connected to/);
+  await expectOneWorkingHint(t, screen, path);
+  t.true(await writes({ name: 'ann', folder }));
+});
+
+serial('the pasted line warns if its test of the kit fails', async (t) => {
+  t.timeout(120_000);
+  const { terminal, code } = await (await sharedPortal(t)).invite('bob');
+  const variables = `PATH=${pathWithout(t, schedulers)} ETCDCTL_COMMAND_TIMEOUT=1ns`;
+  const { screen, folder } = await joinAtTerminal(t, terminal, code, variables);
+  t.regex(screen, /warning: the kit is saved, but it could not connect to demo/);
+  t.notRegex(screen, /connected to/);
+  t.true(await writes({ name: 'bob', folder }));
+});
+
+serial('without cron, join gives one piece of advice, which works', async (t) => {
+  t.timeout(120_000);
+  const { link, code } = await (await sharedPortal(t)).invite('cy');
+  const path = pathWithout(t, schedulers);
+  const line = `'${process.execPath}' '${main}' join '${link}'`;
+  const { screen } = await joinAtTerminal(t, line, code, `PATH=${path}`);
+  t.is(screen.match(/readwrite prefix \/app\//g)?.length, 1, screen);
+  await expectOneWorkingHint(t, screen, path);
+});
