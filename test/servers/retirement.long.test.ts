@@ -23,7 +23,9 @@ onServersWith('tmux').test('after the installation of the guide, one confirmatio
 
   const backUp = (host: Server): Promise<string> =>
     host.run('systemctl start quorate-upkeep && find /var -path "*/backups/*.db"');
-  const at = (await Promise.all(hosts.map(backUp))).findIndex(Boolean);
+  for (const host of hosts) t.regex(await backUp(host), /\.db/);
+  const { members } = JSON.parse(await laptop.run("su - admin -c 'quorate status --json'"));
+  const at = members.findIndex(({ state }: { state: string }) => state === 'leader');
   const [retired] = hosts.splice(at, 1);
   await cp(join(retired?.disk ?? '', 'etc/quorate'), join(laptop.disk, 'root/old'), { recursive: true });
   const writeAsHost = ({ address }: Server): Promise<string> =>
@@ -36,5 +38,8 @@ onServersWith('tmux').test('after the installation of the guide, one confirmatio
   await shell.reply(/\(y\/N\)/, 'y');
   t.regex(await shell.ends(), /backups in \/var\/backups\/quorate stay on its host/);
   for (const host of hosts) await t.throwsAsync(writeAsHost(host));
-  t.regex((await Promise.all(hosts.map(backUp))).join(''), /\.db/);
+  for (const host of hosts) {
+    await host.run('rm /var/backups/quorate/*.db');
+    t.regex(await backUp(host), /\.db/);
+  }
 });
