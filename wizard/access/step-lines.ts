@@ -1,4 +1,9 @@
-import { type Permission, subtractPermissions, toEffectivePermissions } from '../client/permissions.js';
+import {
+  arePermissionsEqual,
+  type Permission,
+  subtractPermissions,
+  toEffectivePermissions,
+} from '../client/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { isOfPortal } from './desired/user.js';
 import { formatPermissions } from './format-keys.js';
@@ -8,7 +13,8 @@ import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 
-function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: UsersAndRoles): string {
+/** Undefined for a step that repeats a permission before the next one narrows it. */
+function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: UsersAndRoles): string | undefined {
   const role = quoteIfNeeded(step.role);
   if (!('permission' in step)) return `${step.does === 'add-role' ? 'added' : 'deleted'} role ${role}`;
   const rights = toEffectivePermissions([step.permission]);
@@ -18,6 +24,7 @@ function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: Us
   const before = toEffectivePermissions(
     (live.roles.get(step.role) ?? []).filter((each) => sameRange(each, step.permission)),
   );
+  if (arePermissionsEqual(before, rights)) return undefined;
   const lost = formatPermissions(subtractPermissions(before, rights));
   const gains = formatPermissions(subtractPermissions(rights, effectiveRolePermissions(live, step.role))).length > 0;
   const granted = `granted role ${role} ${permission}`;
@@ -34,7 +41,7 @@ function userLine(step: Extract<AccessStep, { readonly user: string }>): string 
 
 /** A line for each step: roles first, then users. @param live before the steps */
 export const formatAccessSteps = (steps: readonly AccessStep[], live: UsersAndRoles): readonly string[] => [
-  ...steps.flatMap((step) => ('user' in step ? [] : [roleLine(step, live)])),
+  ...steps.flatMap((step) => ('user' in step ? [] : (roleLine(step, live) ?? []))),
   ...steps.flatMap((step) => ('user' in step ? [userLine(step)] : [])),
 ];
 
