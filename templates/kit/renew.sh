@@ -358,7 +358,7 @@ fetch_update
 install_update
 replace_key "$(field newKeyType)"
 echo "renewed $name.crt; it is valid until $(openssl x509 -noout -enddate -in "./$name.crt" | cut -d= -f2)"
-field access | tr -d '\000-\011\013-\037' | awk '{ print "  " $0 }' >&2
+[ -n "$daily" ] || field access | tr -d '\000-\011\013-\037' | awk '{ print "  " $0 }' >&2
 if [ -f on-renew.sh ]; then : >.reload-due; give_to_owner .reload-due; fi
 result=0
 if [ -n "$daily" ]; then

@@ -1,5 +1,5 @@
 // Joining at a terminal, on a machine that lacks etcdctl or a scheduler.
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../support/folders.js';
@@ -24,9 +24,9 @@ function pathWithout(t: ExecutionContext, missing: readonly string[]): string {
 }
 
 /** Runs a line in a new home folder, types the code, and accepts automatic renewal. */
-async function joinAtTerminal(t: ExecutionContext, line: string, code: string, variables: string) {
+async function joinAtTerminal(t: ExecutionContext, line: string, code: string, path: string) {
   const home = temporaryFolder(t);
-  const pane = openPane(t, `cd ${home} && export HOME=${home} ${variables} && ${line}`, { columns: 300 });
+  const pane = openPane(t, `cd ${home} && export HOME=${home} PATH=${path} && ${line}`, { columns: 300 });
   await pane.shows(/code/i);
   answer(pane, code);
   await pane.shows(/Renew it automatically\?/);
@@ -51,7 +51,7 @@ serial('without etcdctl and cron, the pasted line saves a kit, and claims no tes
   t.timeout(120_000);
   const { terminal, code } = await (await sharedPortal(t)).invite('ann');
   const path = pathWithout(t, ['etcdctl', ...schedulers]);
-  const { screen, folder } = await joinAtTerminal(t, terminal, code, `PATH=${path}`);
+  const { screen, folder } = await joinAtTerminal(t, terminal, code, path);
   t.regex(screen, /not tested, because etcdctl is not installed/);
   t.notRegex(screen, /connected to/);
   await expectOneWorkingHint(t, screen, path);
@@ -61,8 +61,10 @@ serial('without etcdctl and cron, the pasted line saves a kit, and claims no tes
 serial('the pasted line warns if its test of the kit fails', async (t) => {
   t.timeout(120_000);
   const { terminal, code } = await (await sharedPortal(t)).invite('bob');
-  const variables = `PATH=${pathWithout(t, schedulers)} ETCDCTL_COMMAND_TIMEOUT=1ns`;
-  const { screen, folder } = await joinAtTerminal(t, terminal, code, variables);
+  const path = pathWithout(t, ['etcdctl', ...schedulers]);
+  const impatient = '#!/bin/sh\nexec /usr/bin/etcdctl --command-timeout=1ns "$@"\n';
+  writeFileSync(join(path, 'etcdctl'), impatient, { mode: 0o755, flag: 'wx' });
+  const { screen, folder } = await joinAtTerminal(t, terminal, code, path);
   t.regex(screen, /warning: the kit is saved, but it could not connect to demo/);
   t.notRegex(screen, /connected to/);
   t.true(await writes({ name: 'bob', folder }));
@@ -73,7 +75,7 @@ serial('without cron, join gives one piece of advice, which works', async (t) =>
   const { link, code } = await (await sharedPortal(t)).invite('cy');
   const path = pathWithout(t, schedulers);
   const line = `'${process.execPath}' '${main}' join '${link}'`;
-  const { screen } = await joinAtTerminal(t, line, code, `PATH=${path}`);
-  t.is(screen.match(/readwrite prefix \/app\//g)?.length, 1, screen);
+  const { screen } = await joinAtTerminal(t, line, code, path);
+  t.is(screen.match(/keys that begin with/g)?.length, 1, screen);
   await expectOneWorkingHint(t, screen, path);
 });
