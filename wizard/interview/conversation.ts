@@ -1,6 +1,7 @@
 // Asks the wizard's questions, shows the summary, and lets the user change any answer.
 
-import { dayMs } from '#pki';
+import { join } from 'node:path';
+import { type Certificate, dayMs, readCertificates } from '#pki';
 import { needsCaImport } from '../artifacts/missing-ca.js';
 import type { SuppliedCa } from '../certificates/ca.js';
 import type { Options } from '../cli/catalogue/options.js';
@@ -30,6 +31,7 @@ import type { ReleaseOptions } from '../packaging/release.js';
 import type { Plan } from '../plan/plan.js';
 import { probePort } from '../runtime/ports.js';
 import { escapeInvisible, quoteValue } from '../util/format.js';
+import { pkiFolder } from '../workspace/layout.js';
 import { createSetupChecks } from './checks.js';
 import { answersFromOptions } from './given-answers.js';
 import { chosenPasswords, planFromAnswers, releaseFromAnswers, uncheckedId } from './questions/answers.js';
@@ -143,10 +145,22 @@ function reviewQuestion({ plan, starts }: Setup): Question {
   ]);
 }
 
-const caFacts = ({ ca }: Setup): readonly Fact[] =>
-  ca === undefined ? [] : [['CA', `${escapeInvisible(ca.certificates[0].commonName)}, imported with its key`]];
+/** A CA that the setup uses instead of creating one. */
+interface ExistingCa {
+  readonly certificates: readonly [Certificate, ...Certificate[]];
+  readonly origin: string;
+}
 
-function validityFacts({ plan, ca }: Setup, now: Date): readonly Fact[] {
+async function findExistingCa({ ca }: Setup, dir: string): Promise<ExistingCa | undefined> {
+  if (ca !== undefined) return { certificates: ca.certificates, origin: 'imported with its key' };
+  const [first, ...others] = await readCertificates(join(dir, pkiFolder, 'ca.crt')).catch(() => []);
+  return first && { certificates: [first, ...others], origin: 'already in the folder' };
+}
+
+const caFacts = (ca: ExistingCa | undefined): readonly Fact[] =>
+  ca === undefined ? [] : [['CA', `${escapeInvisible(ca.certificates[0].commonName)}, ${ca.origin}`]];
+
+function validityFacts(plan: Plan, ca: ExistingCa | undefined, now: Date): readonly Fact[] {
   const { longLived, caDays } = plan.pki;
   if (longLived === undefined) return [];
   if (!longLived) return [['Validity', 'one year; certificates have to be renewed']];
@@ -226,7 +240,7 @@ async function proposeSetup(conversation: Conversation, state: InterviewState): 
   reportUnusedPrograms(conversation, plan, answers);
   await warnOfImageObstacle(conversation, answers);
   if (given.dryRun === true) return setup;
-  showSummary(context, setup, warnings);
+  await showSummary(context, setup, warnings);
   return asks ? review(interview, state, setup) : setup;
 }
 
@@ -259,8 +273,10 @@ async function warnOfImageObstacle({ context, checks }: Conversation, answers: A
   if (obstacle !== undefined) context.terminal.warn(obstacle);
 }
 
-function showSummary({ terminal, dir, now }: Context, setup: Setup, warnings: readonly Finding[]): void {
-  terminal.facts([...summarizePlan(setup.plan), ...validityFacts(setup, now()), ...caFacts(setup), ['Folder', dir]]);
+async function showSummary({ terminal, dir, now }: Context, setup: Setup, warnings: readonly Finding[]): Promise<void> {
+  const ca = await findExistingCa(setup, dir);
+  const validity = validityFacts(setup.plan, ca, now());
+  terminal.facts([...summarizePlan(setup.plan), ...validity, ...caFacts(ca), ['Folder', dir]]);
   for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
 }
 

@@ -130,7 +130,7 @@ function memberCount({ memberCount: count }: PlanParts): PlanFinding[] {
   if (count > 0 && count % 2 === 0) {
     const what = `${count} members tolerate ${pluralize(tolerated, 'failure')}, the same as ${pluralize(count - 1, 'member')}`;
     const hint = `add or remove a member, so that the cluster has ${count + 1} or ${count - 1}`;
-    return [warningFinding(['members'], what, hint)];
+    return [{ ...warningFinding(['members'], what, hint), isMinor: true }];
   }
   if (count <= 7) return [];
   return [

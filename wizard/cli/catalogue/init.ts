@@ -18,7 +18,7 @@ export const setupCommands = {
       '--node <file>': 'the Node.js for the servers: an official archive, or a version to download',
       '--answers <file>': 'take the answers from a plan file; - reads it from stdin',
       ...yesOption,
-      '--dry-run': 'stop after showing the plan',
+      '--dry-run': 'only check the servers, if any, and show the plan',
     },
     examples: {
       quorate: 'asks questions; the defaults create a three-member cluster on this machine',

@@ -2,7 +2,7 @@
 // Advice is destructive only if what was typed is, and never does the opposite.
 
 import { basename, dirname, join, resolve } from 'node:path';
-import { manifestFolder, membersFolder, planFile } from '../../workspace/layout.js';
+import { planFile } from '../../workspace/layout.js';
 import { passwordVariable } from '../given-secrets.js';
 import {
   changeEndDate,
@@ -27,7 +27,15 @@ import {
   signRequest,
 } from './certificate-advice.js';
 import { addMember, destroy, followLogs, restart, scale, start, stop, upgrade } from './member-advice.js';
-import { type Advice, editPlanStep, step, withFlag } from './situation.js';
+import {
+  createCluster,
+  createFromPlan,
+  createWithCa,
+  generateFiles,
+  keepBackups,
+  scheduleUpkeep,
+} from './setup-advice.js';
+import { type Advice, editPlanStep, step } from './situation.js';
 
 /** Advice that is always the same. */
 const run =
@@ -52,42 +60,6 @@ const all =
   (situation) =>
     parts.flatMap((part) => part(situation));
 
-const generateFiles: Advice = ({ cluster, dir }) => {
-  const text = 'to write systemd units and certificates without contacting a host (--static-pods for manifests)';
-  if (cluster.mode === 'none') return [step(text, 'init HOST… --files-only')];
-  if (cluster.mode === 'local' || cluster.mode === 'external')
-    return [step(text, 'init HOST… --files-only --dir NEW_FOLDER')];
-  const folder = join(dir, cluster.mode === 'statefulset' ? manifestFolder : membersFolder);
-  return [step(`the members' files are in ${folder}; to update them after an edit of the plan`, 'apply')];
-};
-
-const createCluster: Advice = ({ cluster, operands, value, has }) => {
-  const hosts = value('--hosts', '--host', '--servers')?.split(',');
-  const options = [
-    ...withFlag('--name', value('--name') ?? (hosts && operands[0])),
-    ...withFlag('--engine', value('--engine')),
-    ...(cluster.mode === 'none' ? [] : ['--dir', 'NEW_FOLDER']),
-  ];
-  const words = [...(hosts ?? ['HOST…']), ...options];
-  const files = step('to only write the files for servers', 'init', ...words, '--files-only');
-  if (has('--files-only')) return [files];
-  const local =
-    hosts === undefined
-      ? [step('for a cluster on this machine', 'init', ...withFlag('--members', value('--members')), ...options)]
-      : [];
-  return [...local, step('to install one on servers over SSH', 'init', ...words), files];
-};
-
-const keepBackups: Advice = (situation) => {
-  const keep = situation.value('--keep', '--retain', '--retention') ?? 'N';
-  return [editPlanStep(situation, `for the number of backups, set "upkeep: { backups: { keep: ${keep} } }"`)];
-};
-
-const scheduleUpkeep: Advice = (situation) => [
-  step('for daily backups and certificate renewal', 'upkeep --install'),
-  ...(situation.has('--keep', '--retain', '--retention') ? keepBackups(situation) : []),
-];
-
 const usePlanFile =
   (name: 'plan' | 'apply'): Advice =>
   ({ cluster, dir, operands, value, apply }) => {
@@ -103,6 +75,21 @@ const usePlanFile =
     ];
   };
 
+const restoreIntoNewCluster: Advice = ({ value }) => {
+  const file = value('--from-snapshot', '--snapshot', '--restore') ?? 'FILE';
+  return [step('run init without this option, and then', 'snapshot restore', file)];
+};
+
+const limitAccess: Advice = ({ value }) => {
+  const typed = value('--ttl', '--for') ?? `${value('--days') ?? 30}d`;
+  return [{ text: `--until ${typed} ends the user's access; their certificate lasts for the plan's pki.certDays` }];
+};
+
+const limitInvitation: Advice = ({ value }) => {
+  const typed = value('--ttl', '--expires', '--expires-in');
+  return [{ text: `--for ${typed ?? '2h'} limits the link, and --until ${typed ?? '30d'} the access` }];
+};
+
 const showStatus = run('for the members, the leader, alarms, and whether auth is enabled', 'status');
 const listKeys: Advice = ({ operands }) => [
   step('to list keys', 'kv get --as root --keys-only --prefix', operands[0] ?? ''),
@@ -117,6 +104,20 @@ const listKeys: Advice = ({ operands }) => [
 const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The cluster and its members
   ['create, new, setup, install, provision, init --hosts, init --host, init --servers, init --local', createCluster],
+  ['init --ssh, init --generate-only', createCluster],
+  [
+    'init --port, init --base-port, init --client-port, init --peer-port',
+    createFromPlan("set each member's clientPort and peerPort"),
+  ],
+  ['init --san, init --sans, init --dns, init --ip', createFromPlan('add "addresses: [NAME]" to each member')],
+  [
+    'init --set, init --setting, init --etcd-arg, init --etcd-flag',
+    createFromPlan('add "settings: { FLAG: VALUE }" to cluster'),
+  ],
+  ['init --data-dir', createFromPlan('add "dataDir: FOLDER" to cluster')],
+  ['init --key-type, init --key-algorithm', createFromPlan('set pki.keyType')],
+  ['init --ca, init --ca-cert, init --cacert, init --ca-file, init --ca-key', createWithCa],
+  ['init --from-snapshot, init --snapshot, init --restore', restoreIntoNewCluster],
   ['generate, gen, render, template, systemd, unit, units, manifest, manifests, config generate', generateFiles],
   ['export systemd, export units, init --systemd, init --no-ssh, init --offline, init --no-deploy', generateFiles],
   [
@@ -221,16 +222,13 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['passwd, user passwd, user password', changePassword],
   ['user add --new-user-password', say('--password takes no value: the password is generated into the client kit')],
   ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
-  [
-    'user add --ttl, user add --days, user add --not-after, user grant --ttl, user grant --for',
-    say('--until 30d, or a date, limits the access'),
-  ],
-  ['user approve --days, user approve --not-after', say('--until 30d, or a date, limits the access')],
+  ['user add --ttl, user add --days, user add --not-after, user grant --ttl, user grant --for', limitAccess],
+  ['user approve --days, user approve --not-after', limitAccess],
   [
     'user add --out, user add --output, user add -o',
     say('the client kit is written to DIR/users; --pack FILE also writes it as one encrypted file'),
   ],
-  ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],
+  ['invite --ttl, invite --expires, invite --expires-in', limitInvitation],
   ['invite …', say('invite takes one user name, with --role ROLE to invite, or --withdraw to cancel the invitation')],
   ['token, ca token, onboard', run('for a link with which a user gets a certificate', 'invite NAME --role ROLE')],
 
@@ -281,6 +279,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['ca import', run('to use an existing CA', 'cert ca-import CERTIFICATE KEY')],
   ['ca rotate, rotate-ca', run("to replace the CA and all certificates, which can't be undone", 'cert rotate-ca')],
   ['schedule, snapshot schedule, snapshot enable, snapshot save --schedule, cert renew --daemon', scheduleUpkeep],
+  ['timer, timers, snapshot timer, snapshot systemd', scheduleUpkeep],
   ['--keep, --retain, --retention, snapshot prune', keepBackups],
   ['undelete, kv undelete', run('to put deleted keys back from a backup', 'snapshot restore FILE --prefix PREFIX')],
 ];

@@ -32,7 +32,7 @@ async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promi
 
 const destructiveCommand = /remove|revoke|replace|restore|rotate-ca|kv del|compact|--prune|--data|recover$/;
 const destructiveWish =
-  /destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|ca rotate|rotate-ca/;
+  /destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|init --(from-snapshot|snapshot|restore)|ca rotate|rotate-ca/;
 
 function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, words: readonly string[]): void {
   const line = words.join(' ');
@@ -129,7 +129,24 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'deploy --remove', /^stop the members: quorate down --dir DIR; then delete the folder DIR;/],
   ['none', 'deploy --version 3.6.1', /--etcd VERSION$/],
   ['none', 'snapshot save --out a.db', /^omit --out/],
-  ['none', 'invite ann --expires 1h', /^--for 2h limits the link/],
+  ['none', 'invite ann --expires 1h', /^--for 1h limits the link/],
+  ['local', 'user add ann --days 7', /^--until 7d ends the user's access; their certificate lasts/],
+  ['none', 'init --ssh me@a,me@b --dry-run', /^.* over SSH: quorate init me@a me@b --dry-run /],
+  ['none', 'init --generate-only --hosts m1=a,m2=b', /^.*: quorate init a b --files-only --dir DIR$/],
+  ['none', 'init a b --files-only --san lb', /init a b --files-only --yes --dry-run .*\nadd "addresses/],
+  ['none', 'init --ca-cert a.crt --ca-key a.key', /cert ca-import a.crt a.key /],
+  ['none', 'init --from-snapshot a.db', /snapshot restore a.db /],
+  [
+    'systemd',
+    'systemd generate --member m1',
+    /^the units are in DIR\/members\/m1\/etc\/systemd\/system; .* private keys/,
+  ],
+  ['systemd', 'systemd generate --diff', /^.*: quorate plan --offline --dir DIR$/],
+  ['systemd', 'systemd generate --set MemoryMax=4G', /^.*: systemctl edit etcd$/],
+  ['systemd', 'systemd generate --run-as svc --data-dir /srv', /cluster.dataDir .*\n.* account is always etcd$/],
+  ['local', 'systemd generate --user', /^there are no user units/],
+  ['local', 'systemd backup --schedule 02:00 --keep 14', /upkeep --install .*\n.*keep: 14/],
+  ['local', 'systemd renew', /upkeep --install/],
   ['none', 'deploy --remote', /^the options of deploy are --yes, /],
   ['none', 'user remote ann', /^the commands of user are add, /],
   ['none', 'access request', /user request KIT-FOLDER --role/],
@@ -157,4 +174,32 @@ test('down says that it has not stopped members on servers', async (t) => {
   const { code, stderr } = await runHere(['down', '--dir', await folderIn(t, 'systemd')]);
   t.is(code, 0);
   t.regex(stderr, /were not stopped.*\nhint: on each host: sudo systemctl stop etcd\n$/);
+});
+
+test('init takes a setting by the plan that its hint writes, and says that it uses the CA in the folder', async (t) => {
+  const folder = temporaryFolder(t);
+  const dir = ['--dir', join(folder, 'quorate')];
+  const { stderr } = await runHere(['init', '127.0.0.1', '--files-only', '--set', 'max-txn-ops=500', ...dir]);
+  const [, write = ''] = /write a plan: quorate (.*) >plan\.yaml/.exec(stderr) ?? [];
+  const { stdout } = await runHere(write.split(' '));
+  const plan = join(folder, 'plan.yaml');
+  writeFileSync(plan, stdout.replace('cluster:\n', '$&  settings: { max-txn-ops: 500 }\n'));
+  const init = await runHere(['init', '--answers', plan, '--yes', ...dir]);
+  t.is(init.code, 0, init.stderr);
+  t.regex(readFileSync(join(folder, 'quorate/members/m1/etc/quorate/member.env'), 'utf8'), /MAX_TXN_OPS=500/);
+
+  const other = ['--dir', join(folder, 'other')];
+  const ca = ['ca.crt', 'ca.key'].map((file) => join(folder, 'quorate/pki', file));
+  t.is((await runHere(['cert', 'ca-import', ...ca, ...other])).code, 0);
+  const imported = await runHere(['init', '127.0.0.1', '--files-only', '--yes', ...other]);
+  t.regex(imported.stderr, /CA +demo CA, already in the folder/);
+});
+
+test('only commands that check the plan warn of an even number of members', async (t) => {
+  const dir = await folderIn(t, 'local');
+  const path = join(dir, 'quorate.yaml');
+  const second = '{ name: m2, host: 127.0.0.2 }';
+  writeFileSync(path, readFileSync(path, 'utf8').replace('members: [', `$&${second}, `));
+  t.regex((await runHere(['plan', '--offline', '--dir', dir])).stderr, /2 members tolerate/);
+  t.notRegex((await runHere(['cert', 'list', '--dir', dir])).stderr, /2 members tolerate/);
 });
