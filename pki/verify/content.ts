@@ -2,7 +2,7 @@
 
 import { type Certificate, isSignedBy, publicKeyOf } from '../x509/certificate.js';
 import { tryParseDer } from '../x509/der.js';
-import { findExtension, isKnownExtension, keyUsages } from '../x509/extensions.js';
+import { extendedUsages, findExtension, isKnownExtension, keyUsages } from '../x509/extensions.js';
 import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
 import { describeKey, isMlDsa } from '../x509/keys.js';
 import { permitsName } from '../x509/name-constraints.js';
@@ -93,18 +93,34 @@ export function usageFindings(leaf: Certificate, path: string, use: CertificateU
   return findings;
 }
 
+const anyExtendedUsage = '2.5.29.37.0';
+
+/** Whether a CA has extended key usages that exclude servers, clients or both. */
+export function restrictsUsages(authority: Certificate): boolean {
+  if (!authority.isAuthority) return false;
+  if (authority.extendedUsages.length > 0) return new Set(authority.extendedUsages).size === 1;
+  const others = tryParseDer(() => extendedUsages(certificateFieldsOf(authority))) ?? [];
+  return others.length > 0 && !others.includes(anyExtendedUsage);
+}
+
 /** Go and OpenSSL apply the extended key usage of a CA to all certificates below it. */
 export function issuerUsageFindings(
+  leaf: Certificate,
   issuers: readonly Certificate[],
   path: string,
   use: CertificateUse | undefined,
 ): Finding[] {
-  if (use === undefined || use === 'authority') return [];
-  const [wanted] = usagesOf[use];
-  return issuers.flatMap(({ commonName, extendedUsages }) => {
-    const missing = wanted.filter((usage) => extendedUsages.length > 0 && !extendedUsages.includes(usage));
-    const hint = "issue the CA's certificate again, with the same key and no extended key usage";
-    return missing.map((usage) => errorFinding(path, 'wrong-usage', `its CA ${commonName} lacks ${usage}`, hint));
+  if (use === 'authority') return [];
+  const own = leaf.extendedUsages.length > 0 ? leaf.extendedUsages : usagesOf.peer[0];
+  const wanted = use === undefined ? own : usagesOf[use][0];
+  const hint = "issue the CA's certificate again, with the same key and no extended key usage";
+  return issuers.filter(restrictsUsages).flatMap((issuer) => {
+    const missing = wanted.filter((usage) => !issuer.extendedUsages.includes(usage));
+    // If its purpose is unknown, the usage that remains may be enough.
+    if (use === undefined && missing.length < wanted.length) return [];
+    return missing.map((usage) =>
+      errorFinding(path, 'wrong-usage', `its CA ${issuer.commonName} lacks ${usage}`, hint),
+    );
   });
 }
 

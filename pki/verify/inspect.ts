@@ -11,6 +11,7 @@ import {
   type CertificateExpectations,
   issuerUsageFindings,
   nameFindings,
+  restrictsUsages,
   strengthFindings,
   subjectFindings,
   usageFindings,
@@ -72,9 +73,7 @@ export function servedChainFindings(
     return toRoot ?? (toAnchor === undefined ? [] : [...toAnchor.intermediates, toAnchor.authority]);
   };
   // Finding the issuers verifies signatures, which is slow for thousands of certificates.
-  const hasRestrictedCa = [...served, ...(trusted ?? [])].some(
-    (each) => each.isAuthority && each.extendedUsages.length === 1,
-  );
+  const hasRestrictedCa = [...served, ...(trusted ?? [])].some(restrictsUsages);
   const revoked = revocationFindings(leaf, path, expected.list);
   return [
     ...dateFindings(leaf, path, now),
@@ -84,7 +83,7 @@ export function servedChainFindings(
     // A revocation is reported once.
     ...(revoked.length > 0 ? [] : ledgerFindings(leaf, path, expected.register)),
     ...usageFindings(leaf, path, expected.use),
-    ...(hasRestrictedCa ? issuerUsageFindings(issuers(), path, expected.use) : []),
+    ...(hasRestrictedCa ? issuerUsageFindings(leaf, issuers(), path, expected.use) : []),
     ...(expected.use === 'authority' ? [] : nameFindings(leaf, path, expected, issuers)),
     ...(leaf.isAuthority || expected.use === 'client' ? [] : subjectFindings(leaf, path, issuers)),
     ...served.flatMap((each) => strengthFindings(each, path)),
