@@ -216,6 +216,13 @@ const ownReasons = {
   'flags-exclude': 'etcd does not start with both flags',
   'gateway-refused':
     "the JSON gateway connects to its own member with the server certificate, which doesn't have that name",
+  'gateway-unusable': 'clients of the HTTP API, such as Patroni and curl, fail, although etcdctl works',
+  'user-missing': 'with auth enabled, the common name of a client certificate is the name of its user',
+  'data-in-memory': 'a reboot deletes the data, and the cluster rejects the empty member',
+  'no-data': 'it is not ready until a majority runs, and a cluster rejects an empty member that has run before',
+  'wal-ignored': 'with a log that does not belong to its database, the member fails or undoes a restore',
+  'peer-url-differs': 'peer URLs are stored in the cluster, and changing the settings does not update them',
+  'restore-unused': 'the cluster does not have the data of that snapshot',
   'auto-tls':
     'a self-signed certificate proves no identity, and etcd then accepts any client, even with a trusted CA file',
   'metrics-guarded': 'etcd compares the address of the Prometheus server with its certificate, and rejects it',

@@ -45,6 +45,7 @@ const yamlTypes: Readonly<Record<FlagType, readonly [type: string, hint: string]
 
 function ignoredHint(key: string, known: readonly string[]): string {
   const inSection = key.replace(/^peer-/, '');
+  if (known === sectionKeys && key !== inSection && known.includes(inSection)) return `rename it to ${inSection}`;
   if (known !== sectionKeys && sectionKeys.includes(inSection))
     return `move it to ${inSection === key ? 'client' : 'peer'}-transport-security, as ${inSection}`;
   return (
@@ -53,6 +54,17 @@ function ignoredHint(key: string, known: readonly string[]): string {
       known.filter((each) => each !== key),
     ) ?? 'remove it'
   );
+}
+
+const tlsFlag = new RegExp(`--(peer-)?(${sectionKeys.join('|')})\\b`, 'g');
+
+/** Rewrites a hint to set TLS flags for a member that ignores flags, because it has a configuration file. */
+export function withKeysInHint(finding: DoctorFinding): DoctorFinding {
+  const { hint = '' } = finding;
+  const [first] = hint.matchAll(tlsFlag);
+  if (first === undefined || !hint.startsWith('set ')) return finding;
+  const section = `${first[1] ?? 'client-'}transport-security`;
+  return { ...finding, hint: `${hint.replace(tlsFlag, '$2')} under ${section}` };
 }
 
 /** A key of the file with its value. */

@@ -13,6 +13,8 @@ import {
 } from '../finding.js';
 import { type DoctorReport, toDoctorReport } from '../skipped.js';
 import { clientFindings } from './clients.js';
+import { withKeysInHint } from './configuration-file.js';
+import { dataFindings } from './data.js';
 import { resolveEffectiveSettings } from './effective.js';
 import { etcdctlFindings } from './etcdctl.js';
 import { machineFindings } from './machine.js';
@@ -163,6 +165,7 @@ async function checkMember(
     ...(await referencedFileFindings(member, files, options)),
     ...(await machineFindings(member)),
     ...(await permissionFindings(member)),
+    ...(await dataFindings(member)),
     ...uncheckedFindings(member),
   ];
   const own = files.findings.filter(({ where }) => where === launch.where || where === member.where);
@@ -174,7 +177,7 @@ async function checkMember(
     starts: fails ? false : isCertain || null,
     anonymousUrls: unauthenticatedUrls(member).map(({ text }) => text),
   };
-  return { member, verdict, findings };
+  return { member, verdict, findings: member.isFromFile ? findings.map(withKeysInHint) : findings };
 }
 
 const isEtcdctl = ({ program }: ProcessLaunch): boolean => program === 'etcdctl';

@@ -179,9 +179,10 @@ const firstStart: Check = (member) => {
   if (own.length === advertisedUrls.length && own.every((url) => advertisedUrls.some((other) => mayBeSame(url, other))))
     return [];
   const [listed, announced] = [own, advertisedUrls].map((urls) => urls.map(({ text }) => text).join(','));
+  const isRepeated = own.length > Math.max(1, advertisedUrls.length);
   return refuse(
     `--initial-cluster has ${name}=${listed}, but --initial-advertise-peer-urls is ${announced}`,
-    'use the same URLs in both',
+    isRepeated ? `the name ${name} is repeated: give each member a name of its own` : 'use the same URLs in both',
   );
 };
 

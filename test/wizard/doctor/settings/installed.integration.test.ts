@@ -1,8 +1,11 @@
 // Units that are installed on this machine, where the verdict also depends on its programs, folders and addresses.
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { startEtcd } from '../../../support/etcd.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
 import { judge, unavailable } from '../../../support/required-tools.js';
@@ -74,3 +77,57 @@ for (const [title, given, expected] of [
     const refusals = await install(t, given)();
     t.regex(refusals.map(({ what }) => what).join('\n'), expected);
   });
+
+const withEtcd =
+  process.geteuid?.() === 0 ? judge('unshare', 'ip', 'etcd', 'etcdctl') : unavailable('mounts need root');
+
+withEtcd.test("doctor compares a unit with the member's data", async (t) => {
+  const cwd = temporaryFolder(t);
+  const etcd = await startEtcd(t);
+  const etcdctl = (...words: string[]) => execute('etcdctl', ['--endpoints', etcd.endpoint, ...words], { cwd });
+  await etcdctl('snapshot', 'save', 'a.db');
+  await etcdctl('snapshot', 'restore', 'a.db');
+  const [, peer = ''] = /judge, (\S+),/.exec((await etcdctl('member', 'list')).stdout) ?? [];
+  await etcdctl('member', 'add', 'other', '--learner', '--peer-urls', 'http://127.0.0.1:9');
+  // A snapshot commits what the member has buffered.
+  await etcdctl('snapshot', 'save', 'b.db');
+  const [, id = ''] = /^(\w+), started/m.exec((await etcdctl('member', 'list')).stdout) ?? [];
+  await etcdctl('member', 'update', id, '--peer-urls', 'http://127.0.0.1:7');
+  await etcd.stop();
+  // As etcd 3.5.16 leaves it: without the update.
+  copyFileSync(join(cwd, 'b.db'), join(etcd.dataFolder, 'member/snap/db'));
+  const urls = (url: string): string => `--listen-peer-urls ${url} --initial-advertise-peer-urls ${url}`;
+  const unit = (flags: string): string => `[Service]\nExecStart=etcd --name judge ${flags}\n`;
+  const cluster = `--initial-cluster judge=${peer},other=http://127.0.0.1:9`;
+  writeFiles(cwd, {
+    'units/same.service': unit(`--data-dir ${etcd.dataFolder} ${urls(peer)}`),
+    'units/tls.service': unit(`--data-dir ${etcd.dataFolder} ${urls(peer.replace('http', 'https'))} --peer-auto-tls`),
+    'units/port.service': unit(`--data-dir ${etcd.dataFolder} ${urls('http://127.0.0.1:8')}`),
+    'units/updated.service': unit(`--data-dir ${etcd.dataFolder} ${urls('http://127.0.0.1:7')}`),
+    'units/empty.service': unit(`--data-dir @DIR@/memory/data ${urls(peer)} ${cluster}`),
+    'units/wal.service': unit('--data-dir @DIR@/default.etcd --wal-dir @DIR@/wal'),
+    'wal/0.wal': '',
+  });
+  utimesSync(join(cwd, 'wal/0.wal'), 0, 0);
+  const script = `ip link set lo up
+    mkdir -p /etc/systemd/system memory
+    mount --bind units /etc/systemd/system
+    mount -t tmpfs none memory
+    mkdir -p memory/data/member/snap
+    touch memory/data/member/snap/db
+    "$@" doctor --json /etc/systemd/system/*.service || true`;
+  const args = ['--mount', '--net', 'sh', '-ec', script, 'sh', process.execPath, main];
+  const { found }: { found: (Refusal & { where: string })[] } = JSON.parse(
+    (await execute('unshare', args, { cwd })).stdout,
+  );
+  const unitsWith = (wanted: string): string[] =>
+    found.filter(({ code }) => code === wanted).map(({ where }) => basename(where, '.service'));
+  t.deepEqual(unitsWith('peer-url-differs'), ['port', 'tls']);
+  t.deepEqual(unitsWith('no-data'), ['empty']);
+  t.true(unitsWith('data-in-memory').includes('empty'));
+  t.deepEqual(unitsWith('restore-unused'), ['empty', 'port', 'same', 'tls', 'updated']);
+  t.deepEqual(unitsWith('wal-ignored'), ['wal']);
+  const [, line = 'false'] = /its user: (.*)/.exec(found.find(({ code }) => code === 'wal-ignored')?.next ?? '') ?? [];
+  execFileSync('sh', ['-c', line]);
+  t.deepEqual(readdirSync(join(cwd, 'wal')), ['0000000000000000-0000000000000000.wal']);
+});

@@ -1,4 +1,4 @@
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { examine, problemsOf } from './examine.js';
 
@@ -175,4 +175,21 @@ test('the hint for a missing probe names a path that the version of the image se
     )?.hint;
   t.regex((await hintFor('3.5.10')) ?? '', /^probe \/health /);
   t.regex((await hintFor('3.5.11')) ?? '', /^probe \/livez /);
+});
+
+const hintsFor = async (t: ExecutionContext, text: string): Promise<string> =>
+  (await examine(t, text)).found.map(({ hint }) => hint).join('\n');
+
+test('a name that is given to two members is reported as repeated', async (t) => {
+  t.regex(await hintsFor(t, `etcd ${healthy.replace('m2=', 'm1=')}`), /m1 is repeated/);
+  t.notRegex(await hintsFor(t, `etcd ${healthy.replace('m1=https://10.0.0.1', 'm1=https://10.0.0.3')}`), /repeated/);
+});
+
+test("the hints for etcd's configuration file name its keys, not flags", async (t) => {
+  const urls = 'listen-peer-urls: https://0.0.0.0:2380\nlisten-client-urls: https://0.0.0.0:2379';
+  const hints = await hintsFor(t, `${urls}\npeer-transport-security:\n  peer-cert-file: a.crt\n`);
+  t.regex(hints, /^rename it to cert-file$/m);
+  for (const port of ['client', 'peer'])
+    t.regex(hints, new RegExp(`^set cert-file and key-file under ${port}-transport-security$`, 'm'));
+  t.notRegex(hints, /--/);
 });
