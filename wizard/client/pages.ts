@@ -12,21 +12,23 @@ export interface TlsCredentials {
   readonly key?: string;
 }
 
-/** Fetches a page from a member's client port, such as its metrics. */
+/** Fetches a page from a member's client port, such as its metrics. @param post the body of a POST request */
 export async function fetchPage(
   url: string,
   tls: TlsCredentials,
   signal: AbortSignal,
+  post?: string,
 ): Promise<{ status: number; body: string }> {
   const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
   return new Promise((resolve, reject) => {
     const request = url.startsWith('https:') ? requestTls : requestPlain;
-    const options = { ...tls, ...tunnel, allowPartialTrustChain: true, agent: false, signal };
+    const method = post === undefined ? 'GET' : 'POST';
+    const options = { method, ...tls, ...tunnel, allowPartialTrustChain: true, agent: false, signal };
     const asked = request(url, options, (response) => {
       const body = readAtMost(response, maxBytes, () => new Error('response too large'));
       resolve(body.then((bytes) => ({ status: response.statusCode ?? 0, body: String(bytes) })));
     });
     asked.once('error', reject);
-    asked.end();
+    asked.end(post);
   });
 }

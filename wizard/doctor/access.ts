@@ -1,3 +1,4 @@
+import { ClusterError, type EtcdClient } from '#cluster';
 import type { Ledger } from '#pki';
 import { quoteShellIfNeeded, quoteShellPrintable } from '#templates';
 import type { AccessFacts } from '../access/desired/facts.js';
@@ -34,6 +35,24 @@ export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubern
     : [enable];
   return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', hint)];
 };
+
+/** Finds a client whose user does not exist. Any user may read their own entry. */
+export async function missingUserFindings(
+  client: EtcdClient,
+  user: string,
+  signal: AbortSignal,
+): Promise<DoctorFinding[]> {
+  try {
+    await client.auth.userGet(user, { signal });
+    return [];
+  } catch (cause) {
+    if (!(cause instanceof ClusterError && cause.code === 'user-not-found')) throw cause;
+    const name = quoteShellPrintable(user);
+    const what = `the cluster has no user with its common name, ${quoteIfNeeded(user)}`;
+    const hint = `use the certificate of an existing user, or run as root: etcdctl user add ${name} --no-password && etcdctl user grant-role ${name} ROLE`;
+    return [doctorErrorFinding('user-missing', 'your client certificate', what, hint)];
+  }
+}
 
 export function accessDriftFindings(facts: AccessFacts): DoctorFinding[] {
   const { changes } = planAccess(facts);

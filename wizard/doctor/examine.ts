@@ -1,6 +1,13 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { type ClientFilePaths, inspectCertificate, type LedgerLookup, PkiError, pathExists } from '#pki';
+import {
+  type ClientFilePaths,
+  inspectCertificate,
+  type LedgerLookup,
+  PkiError,
+  parseCertificate,
+  pathExists,
+} from '#pki';
 import { observeAccess } from '../access/dir-site.js';
 import { readAccess } from '../access/live.js';
 import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
@@ -19,10 +26,11 @@ import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import type { Session } from '../workspace/session.js';
-import { accessDriftFindings, authFindings, userCertificateFindings } from './access.js';
+import { accessDriftFindings, authFindings, missingUserFindings, userCertificateFindings } from './access.js';
 import { caFileFindings } from './ca-file.js';
 import { isOfOtherCa, withOneErrorPerCause } from './connection.js';
 import { validityFindings } from './expiry.js';
@@ -44,18 +52,21 @@ import {
   doctorSkippedFinding,
   doctorWarningFinding,
   toDoctorFindings,
+  withHint,
 } from './finding.js';
+import { gatewayFindings } from './gateway.js';
 import { caKeyTypeFindings } from './key-type.js';
 import type { MemberStatusResponse } from './members.js';
 import {
   hashFindings,
   measureStatuses,
   membershipFindings,
+  separateClusterFindings,
   statusFailureFinding,
   statusFindings,
   uncontactedMemberFindings,
 } from './members.js';
-import { diskFindings, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.js';
+import { diskFindings, hasRoom, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 import { withIntendedRevocations } from './revoked.js';
 import { servedFindings } from './served.js';
 import { unneededCertificateFindings } from './unneeded.js';
@@ -72,6 +83,8 @@ interface Foreign {
   readonly tls: TlsCredentials;
   /** The files from which `tls` was read. */
   readonly paths: ClientFilePaths;
+  /** The user that the client signs in as, by password or by certificate. */
+  readonly user?: string | undefined;
 }
 
 /** The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others. */
@@ -213,7 +226,7 @@ async function examineOwn(plan: Plan, around: DoctorContext, ofAccess: OfAccess)
 
 /** Checks any cluster with etcd's v3 API. */
 export async function examineUnmanagedCluster(
-  { client, tls, paths }: Foreign,
+  { client, tls, paths, user }: Foreign,
   around: DoctorContext,
 ): Promise<readonly DoctorFinding[]> {
   const { cert, key } = tls;
@@ -230,20 +243,50 @@ export async function examineUnmanagedCluster(
           ca: caPath,
           credentials: cert === undefined || key === undefined ? undefined : { cert, key },
         });
-  const live = examineLive(client, tls, undefined, around, (root, signal) =>
+  const live = examineLive(client, tls, undefined, around, async (root, signal, isAuthEnabled) => {
+    const missing = isAuthEnabled && user ? await missingUserFindings(root, user, signal) : [];
     // Reports a client that may not read users and roles.
-    readAccess(root, signal).then(() => []),
-  );
-  const [ofServed, ofLive, ofClient] = await Promise.all([served, live, clientFindings(paths, around.now())]);
+    if (missing.length === 0) await readAccess(root, signal);
+    return missing;
+  });
+  const gateways = mapConcurrent(withTls, (url) => gatewayFindings(url, tls, applicationName(cert), around.signal));
+  const [ofServed, ofLive, ofClient, ofGateways] = await Promise.all([
+    served,
+    live,
+    clientFindings(paths, around.now()),
+    gateways,
+  ]);
   const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
   const isTlsPort = (url: string): boolean =>
     ofLive.some(({ code, where }) => code === 'handshake-failed' && where === url);
   return dedupeAndSortFindings([
     ...plain.filter((url) => !isTlsPort(url)).map(withoutTls),
     ...unchecked,
-    ...withOneErrorPerCause({ ofServers: toDoctorFindings(ofServed), ofClient, ofRequests: ofLive }),
+    ...withOneErrorPerCause({ ofServers: toDoctorFindings(ofServed), ofClient, ofRequests: ofLive }).map(
+      withoutPlanHint,
+    ),
+    ...ofGateways.flat(),
     ...(caPath === undefined ? [] : await caFileFindings(caPath)),
   ]);
+}
+
+/** The common name of a client certificate that is not root's. */
+function applicationName(cert: string | undefined): string | undefined {
+  const name = cert === undefined ? undefined : parseCertificate(cert, '--cert').commonName;
+  return name === undefined || name === rootUserAndRole ? undefined : quoteIfNeeded(name);
+}
+
+/** `quorate status` needs a plan. Without one, the cause is in the member's own files. */
+function withoutPlanHint(found: DoctorFinding): DoctorFinding {
+  const checkFiles = 'on its host, run quorate doctor UNIT-FILE';
+  if (found.code === 'no-leader') return withHint(found, 'start the members that are down');
+  if (found.code !== 'unreachable') return found;
+  return /no (response|connection) within/.test(found.what)
+    ? withHint(
+        found,
+        `etcd responds only once it has joined a quorum: start the other members, and check the firewall; ${checkFiles}`,
+      )
+    : withHint(found, `check that the member is running and that no firewall blocks the port; ${checkFiles}`);
 }
 
 /** Checks the client certificate, which may be the reason why members reject the connection. */
@@ -260,7 +303,7 @@ const notChecked = (endpoint: string): DoctorFinding =>
 const withoutTls = (endpoint: string): DoctorFinding =>
   doctorErrorFinding('without-tls', endpoint, 'connection without TLS');
 
-type OfAccess = (client: EtcdClient, signal: AbortSignal) => Promise<DoctorFinding[]>;
+type OfAccess = (client: EtcdClient, signal: AbortSignal, isAuthEnabled: boolean) => Promise<DoctorFinding[]>;
 
 async function examineLive(
   client: EtcdClient,
@@ -280,7 +323,7 @@ async function examineLive(
         doctorSkippedFinding(endpoint, 'status, data and metrics', 'the status request failed'),
       ),
       ...statusFindings(seen),
-      ...(plan === undefined ? [] : versionFindings(plan, seen)),
+      ...(plan === undefined ? separateClusterFindings(seen) : versionFindings(plan, seen)),
     ];
     // Further requests would fail for the same reason.
     if (failed.filter(({ severity }) => severity === 'error').length === client.endpoints.length)
@@ -290,7 +333,8 @@ async function examineLive(
       };
     const members = asFarAsAllowed(around.signal, late, async () => {
       const usesTls = tls.ca !== undefined || tls.cert !== undefined;
-      const listed = await client.memberList({ signal: late });
+      const serializable = seen.some(({ status }) => status.leader === 0n);
+      const listed = await client.memberList({ signal: late, serializable });
       return [
         ...membershipFindings(listed, seen, plan, usesTls, client.endpoints.length),
         ...uncontactedMemberFindings(listed, seen, client.endpoints),
@@ -300,27 +344,40 @@ async function examineLive(
       const { enabled } = await client.auth.status({ signal: late });
       const isKubernetes = !enabled && (await servesKubernetes(client, late));
       const found = await withTimeout(accessTimeoutMs, around.signal, (later) =>
-        asFarAsAllowed(around.signal, later, () => ofAccess(client, later), accessTimeoutMs),
+        asFarAsAllowed(around.signal, later, () => ofAccess(client, later, enabled), accessTimeoutMs),
       );
       return [...authFindings(enabled, plan, isKubernetes), ...found];
     });
     return { seen, found: [...found, ...(await Promise.all([members, access])).flat()] };
   });
-  const hashes = await hashFindings(client, seen, around.signal);
-  const figures = await mapConcurrent(seen, async (each) => {
-    const metrics = await scrapeMetrics(each.endpoint, tls, around.signal);
-    return metrics === undefined
-      ? [withoutMetrics(each.endpoint)]
+  const isSplit = found.some(({ code }) => code === 'members-diverged');
+  const hashes = isSplit
+    ? [doctorSkippedFinding('the cluster', 'comparison of the data', 'the members are in different clusters')]
+    : await hashFindings(client, seen, around.signal);
+  const scraped = await mapConcurrent(seen, async (member) => ({
+    member,
+    metrics: await scrapeMetrics(member.endpoint, tls, around.signal),
+  }));
+  const figures = scraped.flatMap(({ member, metrics }) =>
+    metrics === undefined
+      ? [withoutMetrics(member.endpoint)]
       : [
-          ...diskFindings(each.endpoint, metrics),
-          ...quotaFindings(each, metrics),
-          ...missingMetricFindings(each.endpoint, metrics),
-        ];
-  });
-  return [...found, ...hashes, ...figures.flat()].map((each) =>
-    plan === undefined ? each : withStartHint(each, plan),
+          ...diskFindings(member.endpoint, metrics),
+          ...quotaFindings(member, metrics),
+          ...missingMetricFindings(member.endpoint, metrics),
+        ],
   );
+  const all = [...found, ...hashes, ...figures];
+  if (plan !== undefined) return all.map((each) => withStartHint(each, plan));
+  const allHaveRoom =
+    seen.length === client.endpoints.length && scraped.every(({ member, metrics }) => hasRoom(member, metrics));
+  return allHaveRoom ? all.map(withDisarmHint) : all;
 }
+
+const withDisarmHint = (found: DoctorFinding): DoctorFinding =>
+  found.code === 'alarm-raised' && found.what.includes('NOSPACE')
+    ? withHint(found, 'there is room again, but the alarm stays until it is cleared: etcdctl alarm disarm')
+    : found;
 
 const versionFindings = (plan: Plan, seen: readonly MemberStatusResponse[]): DoctorFinding[] =>
   [...new Set(seen.map(({ status }) => status.version))]

@@ -1,4 +1,5 @@
 import { ClusterError, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
+import { quoteShellPrintable } from '#templates';
 import type { StatusResults } from '../client/maintenance.js';
 import { requestStatuses } from '../client/maintenance.js';
 import { command } from '../errors/hints.js';
@@ -117,6 +118,19 @@ const alarmFix = (text: string): string =>
     ? `${command('recover')} replaces the member that differs; without a plan, find it with etcdctl endpoint hashkv --cluster`
     : `${command('recover')}; without a plan: quorate compact, quorate defrag, then etcdctl alarm disarm`;
 
+/** Members that respond with different cluster IDs. With a plan, `withDivergence` reports them. */
+export function separateClusterFindings(seen: readonly MemberStatusResponse[]): DoctorFinding[] {
+  const ids = [...new Set(seen.map(({ status }) => status.header.clusterId))];
+  if (ids.length < 2) return [];
+  const parts = ids.map((id) => {
+    const endpoints = seen.filter(({ status }) => status.header.clusterId === id).map(({ endpoint }) => endpoint);
+    return `${formatHexId(id)} at ${endpoints.join(', ')}`;
+  });
+  const hint =
+    'a cluster keeps connecting to a member that was wiped or reused: remove it there, with etcdctl member list and etcdctl member remove ID';
+  return [doctorErrorFinding('members-diverged', 'the cluster', `different cluster IDs: ${parts.join('; ')}`, hint)];
+}
+
 /** The form of etcd's version numbers. */
 const versionPattern = /^\d{1,3}\.\d{1,3}\.\d{1,3}(-[\w.]{1,32})?$/;
 
@@ -147,6 +161,8 @@ export function membershipFindings(
   const needed = quorumSize(voters.length);
   const found: DoctorFinding[] = [];
   const lacksVoters = responding < needed && seen.length > 0 && (plan !== undefined || seen.length < asked);
+  const lacksLeader = seen.length > 0 && seen.every(({ status }) => status.leader === 0n);
+  const hasQuorum = !lacksVoters && !lacksLeader;
   if (lacksVoters)
     found.push(
       doctorErrorFinding(
@@ -165,7 +181,7 @@ export function membershipFindings(
           member.learner ? 'learner-unstarted' : 'member-unstarted',
           name,
           'added, but never started',
-          `start it, or remove it with etcdctl member remove ${formatHexId(member.id)}`,
+          unstartedHint(member, members, plan, hasQuorum),
         ),
       );
     else if (member.learner)
@@ -180,20 +196,45 @@ export function membershipFindings(
     found.push(...urlFindings(name, member, members, usesTls));
   }
   if (plan !== undefined) found.push(...planFindings(members, plan));
-  const lacksLeader = seen.length > 0 && seen.every(({ status }) => status.leader === 0n);
-  if (!lacksVoters && !lacksLeader) return found;
-  const otherwise = plan === undefined ? '' : `, or run ${command('recover')}`;
-  const hint = `membership changes need a quorum: start the missing members${otherwise}`;
+  if (hasQuorum) return found;
+  const hint = noQuorumHint(plan);
   return found.map((each) => (fixedByMembershipChange.includes(each.code) ? { ...each, hint } : each));
 }
 
-const fixedByMembershipChange: readonly DoctorFinding['code'][] = [
-  'even-voters',
-  'member-unstarted',
-  'learner-unstarted',
-  'is-learner',
-  'members-differ',
-];
+function noQuorumHint(plan: Plan | undefined): string {
+  const otherwise = plan === undefined ? '' : `, or run ${command('recover')}`;
+  return `membership changes need a quorum: start the missing members${otherwise}`;
+}
+
+function unstartedHint(
+  member: MemberInfo,
+  members: readonly MemberInfo[],
+  plan: Plan | undefined,
+  hasQuorum: boolean,
+): string {
+  const remove = `remove it with etcdctl member remove ${formatHexId(member.id)}`;
+  if (plan !== undefined) return hasQuorum ? `start it, or ${remove}` : noQuorumHint(plan);
+  // etcd compares only the URLs, so any name does for another member that has not started.
+  const entries = members.flatMap((each) => {
+    const name = each === member ? 'NAME' : each.name || formatHexId(each.id);
+    return each.peerUrls.map((url) => `${name}=${url}`);
+  });
+  const steps = [
+    `start it with --initial-cluster-state=existing and exactly --initial-cluster=${quoteShellPrintable(entries.join(','))}`,
+  ];
+  if (member.peerUrls.some((url) => url.startsWith('https:')))
+    steps.push(
+      'if the others log "rejected connection", its peer certificate needs the source address in that line, which NAT changes',
+    );
+  const [survivor, ...others] = members.filter(({ name }) => name !== '');
+  if (hasQuorum) steps.push(`or ${remove}`);
+  // With more members, this would drop some that have data.
+  else if (survivor !== undefined && others.length === 0)
+    steps.push(`or undo the addition: start ${survivor.name} once with --force-new-cluster`);
+  return steps.join('; ');
+}
+
+const fixedByMembershipChange: readonly DoctorFinding['code'][] = ['even-voters', 'is-learner', 'members-differ'];
 
 function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[], usesTls: boolean): DoctorFinding[] {
   // Nothing connects to the default peer URL of a single member.

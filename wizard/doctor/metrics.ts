@@ -73,6 +73,10 @@ export const isFragmented = ({
 }: Pick<MemberStatusResponse['status'], 'dbSize' | 'dbSizeInUse'>): boolean =>
   dbSize > sparseBytesMin && dbSizeInUse < sparsePart * dbSize;
 
+/** Whether the database is known to be well below its quota. */
+export const hasRoom = ({ status }: MemberStatusResponse, figures: Figures | undefined): boolean =>
+  status.dbSize < fullPart * (figures?.get(quotaGauge) ?? 0);
+
 export function quotaFindings({ endpoint, status }: MemberStatusResponse, figures: Figures): DoctorFinding[] {
   const { dbSize, dbSizeInUse } = status;
   const quota = figures.get(quotaGauge) ?? 0;

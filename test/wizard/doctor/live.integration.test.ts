@@ -1,5 +1,6 @@
 import { appendFileSync, chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { examineUnmanagedCluster } from '../../../wizard/doctor/examine.js';
@@ -8,6 +9,7 @@ import { startEtcd } from '../../support/etcd.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { execute as run } from '../../support/programs.js';
+import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 
 const surroundings = (dir: string) => ({
@@ -168,6 +170,26 @@ judge('etcd', 'openssl').test(
     t.true(codes.includes('not-checked'), codes.join());
   },
 );
+
+judge('etcd', 'etcdctl').test('doctor explains separate clusters, a leftover alarm and a lost quorum', async (t) => {
+  const [one, other] = await Promise.all([startEtcd(t), startEtcd(t)]);
+  const report = async (...endpoints: string[]): Promise<string> =>
+    (await runHere(['doctor', '--endpoints', ...endpoints])).stdout;
+  const client = EtcdClient.connect({ endpoints: [one.endpoint] });
+  t.teardown(() => client.close());
+  await run('etcdctl', ['--endpoints', one.endpoint, 'put', 'a', 'b']);
+  t.regex(await report(one.endpoint, other.endpoint), /^error the cluster: different cluster IDs: \w+ at /m);
+
+  const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'NOSPACE', memberID: 1 });
+  t.true((await fetch(`${other.endpoint}/v3/maintenance/alarm`, { method: 'POST', body })).ok);
+  t.regex(await report(other.endpoint), /next: there is room again.*: etcdctl alarm disarm/);
+
+  await client.memberAdd(['http://127.0.0.1:9'], false);
+  while ((await client.status(one.endpoint)).leader !== 0n) await delay(100);
+  const withoutQuorum = await report(one.endpoint);
+  t.regex(withoutQuorum, /never started\n.*\n.*start judge once with --force-new-cluster/);
+  t.notRegex(withoutQuorum, /quorate status/);
+});
 
 async function startAgain(t: ExecutionContext, dataFolder: string, flags: readonly string[]): Promise<void> {
   const { spawn } = await import('node:child_process');

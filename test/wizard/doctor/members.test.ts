@@ -130,6 +130,17 @@ test('membership changes are suggested only while the cluster has a quorum', (t)
   t.regex(hints([seen(1)], undefined), /etcdctl member remove 0*3/);
 });
 
+test('a member that never started gets the exact member list, and a forced cluster only if that loses no data', (t) => {
+  const leaderless = [seen(1, { leader: 0n as MemberStatus['leader'] })];
+  const hintFor = (...members: MemberInfo[]): string =>
+    membershipFindings(members, leaderless, undefined, true).find(({ code }) => code === 'member-unstarted')?.hint ??
+    '';
+  const second = hintFor(member(1), member(2, { name: '' }));
+  t.regex(second, /--initial-cluster='?m1=https:\/\/10.0.0.1:2380,NAME=https:\/\/10.0.0.2:2380'?;/);
+  t.regex(second, /NAT.*start m1 once with --force-new-cluster/);
+  t.notRegex(hintFor(member(1), member(2), member(3, { name: '' })), /force-new-cluster/);
+});
+
 test('hashes are compared only between members with the same compacted revision', async (t) => {
   const { signal } = new AbortController();
   const all = [seen(1), seen(2)];

@@ -126,6 +126,39 @@ test('an issuing CA is trusted without its root, whether or not the member sends
   }
 });
 
+test('a CA whose extended key usage excludes TLS is named as the cause', async (t) => {
+  const issuing = (usage: string): string =>
+    `openssl req -x509 -key ca.key -out ca.crt -days 999 -subj /CN=ca -addext extendedKeyUsage=${usage}`;
+  const leaves = `leaf server ca db ${forServer}; leaf client ca app ${forClient}`;
+  const site = await tutorial(t, `${issuing('OCSPSigning')}; ${leaves}`);
+  t.true(
+    (await shell(`openssl verify -purpose sslserver -CAfile ${site.at('ca.crt')} ${site.at('server.crt')}`)).failed,
+  );
+  for (const words of [
+    ['doctor', site.unit],
+    ['cert', 'verify', site.folder],
+  ])
+    t.regex((await runHere(words)).stdout, /^error .*server\.crt.*its CA ca lacks serverAuth/m);
+  await site.run(issuing('anyExtendedKeyUsage'));
+  t.notRegex((await runHere(['doctor', site.unit])).stdout, /its CA ca lacks/);
+});
+
+test('a failing JSON gateway and a certificate without a user are explained', async (t) => {
+  const serverOnly = forServer.replace(',clientAuth', '');
+  const site = await tutorial(t, `leaf server ca db ${serverOnly}; leaf client ca app ${forClient}`);
+  await site.start();
+  const report = async (): Promise<string> => (await runHere(['doctor', ...site.options()])).stdout;
+  t.regex(await report(), /^note .*gateway can't connect to its own member/m);
+  const etcdctl = `etcdctl ${site.options().join(' ')}`;
+  await site.run(`${etcdctl} user add root:secret; ${etcdctl} user grant-role root root; ${etcdctl} auth enable`);
+  const withAuth = await report();
+  t.regex(withAuth, /^note .*gateway rejects the client certificate, because it has a common name: app/m);
+  t.regex(withAuth, /^error .*no user with its common name, app/m);
+  const [, line = 'false'] = /run as root: (.*)/.exec(withAuth) ?? [];
+  await site.run(line.replaceAll('etcdctl', `${etcdctl} --user root:secret`).replace('ROLE', 'root'));
+  t.true(await site.works());
+});
+
 test('a CA without a key usage gets a note, whose hint satisfies strict clients', async (t) => {
   const site = await tutorial(t, `leaf server ca db ${forServer}`);
   const isStrictlyValid = async (ca: string): Promise<boolean> =>

@@ -46,7 +46,11 @@ const never: Answerer = () => new Promise(() => {});
 const obeyed = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e]/;
 
 const strangers: readonly (readonly [what: string, calls: Readonly<Record<string, Answerer>>, said: RegExp])[] = [
-  ['that never answers', { [status]: never, [members]: never }, /error .*: no response within/],
+  [
+    'that never answers',
+    { [status]: never, [members]: never },
+    /error .*: no response within.*\n.*\n.*joined a quorum/,
+  ],
   ['that says it is of version 9.9.9', { [status]: says({ version: '9.9.9' }) }, /error|warning/],
   ['of no version', { [status]: says({ version: '' }) }, /reports the version ""/],
   [

@@ -1,0 +1,34 @@
+// Sends one request through a member's JSON gateway, which fails in ways that etcdctl does not show.
+
+import { withTimeout } from '#cluster';
+import { fetchPage, type TlsCredentials } from '../client/pages.js';
+import { type DoctorFinding, doctorInfoFinding } from './finding.js';
+
+const timeoutMs = 3_000;
+
+/**
+ * These are notes, since most clusters have no client of the gateway.
+ * @param commonName that of the client certificate, unless it is an administrator's
+ */
+export async function gatewayFindings(
+  endpoint: string,
+  tls: TlsCredentials,
+  commonName: string | undefined,
+  signal: AbortSignal,
+): Promise<DoctorFinding[]> {
+  const url = `${endpoint.replace(/\/$/, '')}/v3/maintenance/status`;
+  const page = await withTimeout(timeoutMs, signal, (late) => fetchPage(url, tls, late, '{}')).catch(() => undefined);
+  signal.throwIfAborted();
+  if (page === undefined || page.status === 200) return [];
+  if (commonName !== undefined && page.body.startsWith('CommonName of client')) {
+    const what = `its JSON gateway rejects the client certificate, because it has a common name: ${commonName}`;
+    const hint = 'give such clients a certificate without a common name, and a user with a password';
+    return [doctorInfoFinding('gateway-unusable', endpoint, what, hint)];
+  }
+  // The text depends on the version, and on when the member closes the connection.
+  if (page.status !== 503 || !/connection (error|closed)|transport is closing/.test(page.body)) return [];
+  const what = "its JSON gateway can't connect to its own member";
+  const hint =
+    'it signs in with the server certificate, which needs the usage clientAuth, and a CA in --trusted-ca-file';
+  return [doctorInfoFinding('gateway-unusable', endpoint, what, hint)];
+}
