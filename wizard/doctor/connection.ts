@@ -13,7 +13,8 @@ const harmlessToClients: readonly DoctorCode[] = ['nameless-let-in', 'old-protoc
 
 const isError = ({ severity }: DoctorFinding): boolean => severity === 'error';
 
-const isFailedRequest = ({ code }: DoctorFinding): boolean => code === 'unreachable' || code === 'handshake-failed';
+export const isFailedRequest = ({ code }: DoctorFinding): boolean =>
+  code === 'unreachable' || code === 'handshake-failed';
 
 /** HOST:PORT, as the TLS checks name an endpoint. */
 const addressOf = (url: string): string | undefined =>

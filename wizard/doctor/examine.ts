@@ -32,7 +32,7 @@ import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import type { Session } from '../workspace/session.js';
 import { accessDriftFindings, authFindings, missingUserFindings, userCertificateFindings } from './access.js';
 import { caFileFindings } from './ca-file.js';
-import { isOfOtherCa, withOneErrorPerCause } from './connection.js';
+import { isFailedRequest, isOfOtherCa, withOneErrorPerCause } from './connection.js';
 import { validityFindings } from './expiry.js';
 import {
   checkDiskSpace,
@@ -249,13 +249,12 @@ export async function examineUnmanagedCluster(
     if (missing.length === 0) await readAccess(root, signal);
     return missing;
   });
-  const gateways = mapConcurrent(withTls, (url) => gatewayFindings(url, tls, applicationName(cert), around.signal));
-  const [ofServed, ofLive, ofClient, ofGateways] = await Promise.all([
-    served,
-    live,
-    clientFindings(paths, around.now()),
-    gateways,
-  ]);
+  const [ofServed, ofLive, ofClient] = await Promise.all([served, live, clientFindings(paths, around.now())]);
+  // Afterwards, so that these handshakes don't delay the status requests, whose time is limited.
+  const connected = withTls.filter((url) => !ofLive.some((each) => each.where === url && isFailedRequest(each)));
+  const ofGateways = await mapConcurrent(connected, (url) =>
+    gatewayFindings(url, tls, applicationName(cert), around.signal),
+  );
   const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
   const isTlsPort = (url: string): boolean =>
     ofLive.some(({ code, where }) => code === 'handshake-failed' && where === url);
