@@ -28,7 +28,8 @@ function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: Us
   const lost = formatPermissions(subtractPermissions(before, rights));
   const gains = formatPermissions(subtractPermissions(rights, effectiveRolePermissions(live, step.role))).length > 0;
   const granted = `granted role ${role} ${permission}`;
-  if (lost.length === 0) return granted;
+  if (lost.length === 0)
+    return gains ? granted : `added ${permission} to role ${role}, which had it in a wider permission`;
   return `${gains ? `${granted}, and ` : ''}revoked ${lost.join(', ')} from role ${role}`;
 }
 

@@ -17,9 +17,9 @@ test('a grant names its keys', (t) => {
   ]);
 });
 
-test('a narrower prefix is a grant and a revocation, as in the store', (t) => {
+test('a narrower prefix is not reported as new access', (t) => {
   t.deepEqual(linesOf([prefix('read', '/a/')], [prefix('read', '/a/b/')]), [
-    'granted role shop read prefix /a/b/',
+    'added read prefix /a/b/ to role shop, which had it in a wider permission',
     'revoked read prefix /a/ from role shop',
   ]);
 });
