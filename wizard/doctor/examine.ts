@@ -277,7 +277,7 @@ function applicationName(cert: string | undefined): string | undefined {
 
 /** `quorate status` needs a plan. Without one, the cause is in the member's own files. */
 function withoutPlanHint(found: DoctorFinding): DoctorFinding {
-  const checkFiles = 'on its host, run quorate doctor UNIT-FILE';
+  const checkFiles = "run quorate doctor UNIT-FILE on the member's host";
   if (found.code === 'no-leader') return withHint(found, 'start the members that are down');
   if (found.code !== 'unreachable') return found;
   return /no (response|connection) within/.test(found.what)
