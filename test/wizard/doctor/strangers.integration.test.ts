@@ -72,8 +72,9 @@ const strangers: readonly (readonly [what: string, calls: Readonly<Record<string
   ],
 ];
 
+// One at a time: a dozen commands that start together can exceed the time limit of a status request.
 for (const [what, calls, said] of strangers)
-  test(`doctor handles an endpoint ${what}`, async (t) => {
+  test.serial(`doctor handles an endpoint ${what}`, async (t) => {
     const endpoint = await serving(t, calls);
     const { code, stdout, stderr } = await quorate(['doctor', '--endpoints', endpoint]);
     t.true(code === 1 || code === 2, `${code} ${stdout} ${stderr}`);
