@@ -201,5 +201,5 @@ test('only commands that check the plan warn of an even number of members', asyn
   const second = '{ name: m2, host: 127.0.0.2 }';
   writeFileSync(path, readFileSync(path, 'utf8').replace('members: [', `$&${second}, `));
   t.regex((await runHere(['plan', '--offline', '--dir', dir])).stderr, /2 members tolerate/);
-  t.notRegex((await runHere(['cert', 'list', '--dir', dir])).stderr, /2 members tolerate/);
+  t.notRegex((await runHere(['status', '--dir', dir])).stderr, /2 members tolerate/);
 });
