@@ -46,7 +46,7 @@ export function refusalError(
       : [keepOnly(subjects, others, observed), keepOnly(others, subjects, observed)];
   switch (reason) {
     case 'undecided-hosts': {
-      const remedy = members[0]?.hint ?? 'restart or reconnect them';
+      const remedy = reconnectHint(members);
       const risk = observed.clusters.length === 0 ? ', and may have the only copy of the latest writes' : '';
       const hint: NextStep[] = [
         { text: `${remedy}. If the hosts have new addresses, or are permanently lost`, command: toNewHosts },
@@ -123,4 +123,10 @@ export function refusalError(
       );
     }
   }
+}
+
+/** One host's hint stands for all, except that each changed host key needs a command of its own. */
+function reconnectHint(members: ObservedCluster['members']): string {
+  const [first = 'restart or reconnect them', ...others] = members.map(({ hint }) => hint);
+  return [first, ...others.filter((hint) => hint?.includes('ssh-keygen'))].join('\n');
 }
