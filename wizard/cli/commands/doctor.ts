@@ -1,5 +1,4 @@
 import { ClusterError } from '#cluster';
-import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import {
   type DoctorFinding,
   doctorSkippedFinding,
@@ -11,6 +10,7 @@ import {
 } from '../../doctor/finding.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
 import { type DoctorReport, isSkipNote, toDoctorReport } from '../../doctor/skipped.js';
+import { examineUnmanagedCluster } from '../../doctor/unmanaged.js';
 import { installedEtcdVersion } from '../../engine/etcd.js';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';

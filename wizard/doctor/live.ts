@@ -1,0 +1,147 @@
+// Checks a running cluster with requests, with or without a plan.
+
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { servesKubernetes } from '../client/client.js';
+import type { TlsCredentials } from '../client/pages.js';
+import { engineFor } from '../engine/engines.js';
+import { command } from '../errors/hints.js';
+import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
+import type { Plan } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import type { Session } from '../workspace/session.js';
+import { authFindings } from './access.js';
+import {
+  type DoctorFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorSkippedFinding,
+  doctorWarningFinding,
+  withHint,
+} from './finding.js';
+import type { MemberStatusResponse } from './members.js';
+import {
+  hashFindings,
+  measureStatuses,
+  membershipFindings,
+  separateClusterFindings,
+  statusFailureFinding,
+  statusFindings,
+  uncontactedMemberFindings,
+} from './members.js';
+import { diskFindings, hasRoom, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.js';
+
+const timeoutMs = 4_000;
+/** Users and roles are read one by one, and on etcd each read goes through Raft. */
+const accessTimeoutMs = 60_000;
+
+export type DoctorContext = Pick<Session, 'dir' | 'now' | 'signal'>;
+
+export type OfAccess = (client: EtcdClient, signal: AbortSignal, isAuthEnabled: boolean) => Promise<DoctorFinding[]>;
+
+export async function examineLive(
+  client: EtcdClient,
+  tls: TlsCredentials,
+  plan: Plan | undefined,
+  around: DoctorContext,
+  ofAccess: OfAccess,
+): Promise<DoctorFinding[]> {
+  const { seen, found } = await withTimeout(timeoutMs, around.signal, async (late) => {
+    const { responses: seen, failures } = await measureStatuses(client, late);
+    around.signal.throwIfAborted();
+    // For members of a plan the TLS checks report this.
+    const failed = plan === undefined ? failures.map(statusFailureFinding) : [];
+    const found = [
+      ...failed,
+      ...failures.map(({ endpoint }) =>
+        doctorSkippedFinding(endpoint, 'status, data and metrics', 'the status request failed'),
+      ),
+      ...statusFindings(seen),
+      ...(plan === undefined ? separateClusterFindings(seen) : versionFindings(plan, seen)),
+    ];
+    // Further requests would fail for the same reason.
+    if (failed.filter(({ severity }) => severity === 'error').length === client.endpoints.length)
+      return {
+        seen,
+        found: [...found, doctorSkippedFinding('the cluster', 'members, users and roles', 'no connection')],
+      };
+    const members = asFarAsAllowed(around.signal, late, async () => {
+      const usesTls = tls.ca !== undefined || tls.cert !== undefined;
+      const serializable = seen.some(({ status }) => status.leader === 0n);
+      const listed = await client.memberList({ signal: late, serializable });
+      return [
+        ...membershipFindings(listed, seen, plan, usesTls, client.endpoints.length),
+        ...uncontactedMemberFindings(listed, seen, client.endpoints),
+      ];
+    });
+    const access = asFarAsAllowed(around.signal, late, async () => {
+      const { enabled } = await client.auth.status({ signal: late });
+      const isKubernetes = !enabled && (await servesKubernetes(client, late));
+      const found = await withTimeout(accessTimeoutMs, around.signal, (later) =>
+        asFarAsAllowed(around.signal, later, () => ofAccess(client, later, enabled), accessTimeoutMs),
+      );
+      return [...authFindings(enabled, plan, isKubernetes), ...found];
+    });
+    return { seen, found: [...found, ...(await Promise.all([members, access])).flat()] };
+  });
+  const isSplit = found.some(({ code }) => code === 'members-diverged');
+  const hashes = isSplit
+    ? [doctorSkippedFinding('the cluster', 'comparison of the data', 'the members are in different clusters')]
+    : await hashFindings(client, seen, around.signal);
+  const scraped = await mapConcurrent(seen, async (member) => ({
+    member,
+    metrics: await scrapeMetrics(member.endpoint, tls, around.signal),
+  }));
+  const figures = scraped.flatMap(({ member, metrics }) =>
+    metrics === undefined
+      ? [withoutMetrics(member.endpoint)]
+      : [
+          ...diskFindings(member.endpoint, metrics),
+          ...quotaFindings(member, metrics),
+          ...missingMetricFindings(member.endpoint, metrics),
+        ],
+  );
+  const all = [...found, ...hashes, ...figures];
+  if (plan !== undefined) return all.map((each) => withStartHint(each, plan));
+  const allHaveRoom =
+    seen.length === client.endpoints.length && scraped.every(({ member, metrics }) => hasRoom(member, metrics));
+  return allHaveRoom ? all.map(withDisarmHint) : all;
+}
+
+const withDisarmHint = (found: DoctorFinding): DoctorFinding =>
+  found.code === 'alarm-raised' && found.what.includes('NOSPACE')
+    ? withHint(found, 'there is room again, but the alarm stays until it is cleared: etcdctl alarm disarm')
+    : found;
+
+const versionFindings = (plan: Plan, seen: readonly MemberStatusResponse[]): DoctorFinding[] =>
+  [...new Set(seen.map(({ status }) => status.version))]
+    .flatMap((version) => engineFor(plan).versionWarnings(version))
+    .map(({ what, hint }) => doctorInfoFinding('version-flawed', 'the cluster', what, hint));
+
+const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
+  found.code === 'no-quorum'
+    ? { ...found, hint: `start the others: ${runtimeFor(plan).texts.start}; if they are lost: ${command('recover')}` }
+    : found;
+
+const withoutMetrics = (endpoint: string): DoctorFinding =>
+  doctorInfoFinding('figures-unread', endpoint, 'metrics are not available', `check ${endpoint}/metrics`);
+
+/** Reports a request that the cluster rejects, so that other checks continue. @param late aborted at the timeout */
+async function asFarAsAllowed(
+  signal: AbortSignal,
+  late: AbortSignal,
+  look: () => Promise<DoctorFinding[]>,
+  limitMs = timeoutMs,
+): Promise<DoctorFinding[]> {
+  try {
+    return await look();
+  } catch (cause) {
+    signal.throwIfAborted();
+    if (!(cause instanceof ClusterError)) throw cause;
+    if (isAuthError(cause))
+      return [doctorWarningFinding('not-let-in', 'the cluster', cause.message, storeErrorHint(cause))];
+    const what = late.aborted ? `no response within ${limitMs / 1000} s` : cause.message;
+    const hint = storeErrorHint(cause) ?? command('status');
+    return [doctorErrorFinding('store-unreachable', 'the cluster', what, hint)];
+  }
+}

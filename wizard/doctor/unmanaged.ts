@@ -1,0 +1,110 @@
+// Checks a cluster that has no plan in DIR.
+
+import type { EtcdClient } from '#cluster';
+import { type ClientFilePaths, inspectCertificate, parseCertificate } from '#pki';
+import { readAccess } from '../access/live.js';
+import { parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
+import type { TlsCredentials } from '../client/pages.js';
+import { rootUserAndRole } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { quoteIfNeeded } from '../util/format.js';
+import { missingUserFindings } from './access.js';
+import { caFileFindings } from './ca-file.js';
+import { isFailedRequest, withOneErrorPerCause } from './connection.js';
+import {
+  type DoctorFinding,
+  dedupeAndSortFindings,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  toDoctorFindings,
+  withHint,
+} from './finding.js';
+import { gatewayFindings } from './gateway.js';
+import { type DoctorContext, examineLive } from './live.js';
+
+interface Foreign {
+  readonly client: EtcdClient;
+  readonly tls: TlsCredentials;
+  /** The files from which `tls` was read. */
+  readonly paths: ClientFilePaths;
+  /** The user that the client signs in as, by password or by certificate. */
+  readonly user?: string | undefined;
+}
+
+/** Checks any cluster with etcd's v3 API. */
+export async function examineUnmanagedCluster(
+  { client, tls, paths, user }: Foreign,
+  around: DoctorContext,
+): Promise<readonly DoctorFinding[]> {
+  const { cert, key } = tls;
+  const caPath = paths.ca;
+  const withTls = client.endpoints.filter((url) => url.startsWith('https:'));
+  const plain = client.endpoints.filter((url) => !withTls.includes(url));
+  const served =
+    caPath === undefined || withTls.length === 0
+      ? []
+      : verifyServedCertificates(parseEndpoints(withTls.join(',')), {
+          ...around,
+          plan: undefined,
+          register: undefined,
+          ca: caPath,
+          credentials: cert === undefined || key === undefined ? undefined : { cert, key },
+        });
+  const live = examineLive(client, tls, undefined, around, async (root, signal, isAuthEnabled) => {
+    const missing = isAuthEnabled && user ? await missingUserFindings(root, user, signal) : [];
+    // Reports a client that may not read users and roles.
+    if (missing.length === 0) await readAccess(root, signal);
+    return missing;
+  });
+  const [ofServed, ofLive, ofClient] = await Promise.all([served, live, clientFindings(paths, around.now())]);
+  // Afterwards, so that these handshakes don't delay the status requests, whose time is limited.
+  const connected = withTls.filter((url) => !ofLive.some((each) => each.where === url && isFailedRequest(each)));
+  const ofGateways = await mapConcurrent(connected, (url) =>
+    gatewayFindings(url, tls, applicationName(cert), around.signal),
+  );
+  const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
+  const isTlsPort = (url: string): boolean =>
+    ofLive.some(({ code, where }) => code === 'handshake-failed' && where === url);
+  return dedupeAndSortFindings([
+    ...plain.filter((url) => !isTlsPort(url)).map(withoutTls),
+    ...unchecked,
+    ...withOneErrorPerCause({ ofServers: toDoctorFindings(ofServed), ofClient, ofRequests: ofLive }).map(
+      withoutPlanHint,
+    ),
+    ...ofGateways.flat(),
+    ...(caPath === undefined ? [] : await caFileFindings(caPath)),
+  ]);
+}
+
+/** The common name of a client certificate that is not root's. */
+function applicationName(cert: string | undefined): string | undefined {
+  const name = cert === undefined ? undefined : parseCertificate(cert, '--cert').commonName;
+  return name === undefined || name === rootUserAndRole ? undefined : quoteIfNeeded(name);
+}
+
+/** `quorate status` needs a plan. Without one, the cause is in the member's own files. */
+function withoutPlanHint(found: DoctorFinding): DoctorFinding {
+  const checkFiles = "run quorate doctor UNIT-FILE on the member's host";
+  if (found.code === 'no-leader') return withHint(found, 'start the members that are down');
+  if (found.code !== 'unreachable') return found;
+  return /no (response|connection) within/.test(found.what)
+    ? withHint(
+        found,
+        `etcd responds only once it has joined a quorum: start the other members, and check the firewall; ${checkFiles}`,
+      )
+    : withHint(found, `check that the member is running and that no firewall blocks the port; ${checkFiles}`);
+}
+
+/** Checks the client certificate, which may be the reason why members reject the connection. */
+async function clientFindings({ certificate, key, ca }: ClientFilePaths, now: Date): Promise<DoctorFinding[]> {
+  if (certificate === undefined) return [];
+  const findings = await inspectCertificate({ certificate, key, ca, use: 'client', now });
+  const skipped = ca === undefined ? [{ where: certificate, check: 'its chain', why: 'no --cacert' }] : [];
+  return toDoctorFindings([{ title: 'your client certificate', where: certificate, findings, skipped }]);
+}
+
+const notChecked = (endpoint: string): DoctorFinding =>
+  doctorInfoFinding('certificates-unseen', endpoint, 'no CA certificate was given');
+
+const withoutTls = (endpoint: string): DoctorFinding =>
+  doctorErrorFinding('without-tls', endpoint, 'connection without TLS');
