@@ -33,6 +33,7 @@ import {
   createWithCa,
   generateFiles,
   keepBackups,
+  planFlags,
   scheduleUpkeep,
 } from './setup-advice.js';
 import { type Advice, editPlanStep, step } from './situation.js';
@@ -105,17 +106,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The cluster and its members
   ['create, new, setup, install, provision, init --hosts, init --host, init --servers, init --local', createCluster],
   ['init --ssh, init --generate-only', createCluster],
-  [
-    'init --port, init --base-port, init --client-port, init --peer-port',
-    createFromPlan("set each member's clientPort and peerPort"),
-  ],
-  ['init --san, init --sans, init --dns, init --ip', createFromPlan('add "addresses: [NAME]" to each member')],
-  [
-    'init --set, init --setting, init --etcd-arg, init --etcd-flag',
-    createFromPlan('add "settings: { FLAG: VALUE }" to cluster'),
-  ],
-  ['init --data-dir', createFromPlan('add "dataDir: FOLDER" to cluster')],
-  ['init --key-type, init --key-algorithm', createFromPlan('set pki.keyType')],
+  [planFlags.map((flag) => `init ${flag}`).join(', '), createFromPlan],
   ['init --ca, init --ca-cert, init --cacert, init --ca-file, init --ca-key', createWithCa],
   ['init --from-snapshot, init --snapshot, init --restore', restoreIntoNewCluster],
   ['generate, gen, render, template, systemd, unit, units, manifest, manifests, config generate', generateFiles],

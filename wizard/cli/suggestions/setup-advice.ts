@@ -27,13 +27,16 @@ function initOptions(situation: Situation): readonly string[] {
   ];
 }
 
+const wantsFilesOnly = ({ has }: Situation): boolean => has('--files-only', '--generate-only');
+
 export const createCluster: Advice = (situation) => {
   const { value, has } = situation;
+  if (has(...planFlags)) return createFromPlan(situation);
   const hosts = typedHosts(situation);
   const options = initOptions(situation);
   const words = [...(hosts ?? ['HOST…']), ...options];
   const files = step('to only write the files for servers', 'init', ...words, '--files-only');
-  if (has('--files-only', '--generate-only')) return [files];
+  if (wantsFilesOnly(situation)) return [files];
   const local =
     hosts === undefined
       ? [step('for a cluster on this machine', 'init', ...withFlag('--members', value('--members')), ...options)]
@@ -41,19 +44,32 @@ export const createCluster: Advice = (situation) => {
   return [...local, step('to install one on servers over SSH', 'init', ...words), files];
 };
 
-/** `init` has options only for the common choices. @param change such as `set pki.certDays` */
-export const createFromPlan =
-  (change: string): Advice =>
-  (situation) => {
-    const { operands, value, has } = situation;
-    const hosts = typedHosts(situation) ?? operands;
-    const own = ['--name', '--members', '--engine', '--for'].flatMap((flag) => withFlag(flag, value(flag)));
-    const mode = ['--files-only', '--static-pods'].filter((flag) => has(flag));
-    return [
-      { text: `write a plan: ${command('init', ...hosts, ...own, ...mode, '--yes', '--dry-run')} >plan.yaml` },
-      step(`${change} there, then run`, 'init --answers plan.yaml'),
-    ];
-  };
+/** `init` has options only for the common choices. These others are made in a plan. */
+const planWishes: readonly (readonly [flags: readonly string[], change: string])[] = [
+  [['--port', '--base-port', '--client-port', '--peer-port'], "set each member's clientPort and peerPort"],
+  [['--san', '--sans', '--dns', '--ip'], 'add "addresses: [NAME]" to each member'],
+  [['--set', '--setting', '--etcd-arg', '--etcd-flag'], 'add "settings: { FLAG: VALUE }" to cluster'],
+  [['--data-dir'], 'add "dataDir: FOLDER" to cluster'],
+  [['--key-type', '--key-algorithm'], 'set pki.keyType'],
+];
+
+export const planFlags: readonly string[] = planWishes.flatMap(([flags]) => flags);
+
+export const createFromPlan: Advice = (situation) => {
+  const { operands, value, has } = situation;
+  const hosts = typedHosts(situation) ?? operands;
+  const own = ['--name', '--members', '--engine', '--for'].flatMap((flag) => withFlag(flag, value(flag)));
+  const mode = [
+    ...(wantsFilesOnly(situation) ? ['--files-only'] : []),
+    ...(has('--static-pods') ? ['--static-pods'] : []),
+  ];
+  const changes = planWishes.filter(([flags]) => has(...flags)).map(([, change]) => ({ text: change }));
+  return [
+    { text: `write a plan: ${command('init', ...hosts, ...own, ...mode, '--yes', '--dry-run')} >plan.yaml` },
+    ...changes,
+    step('then run', 'init --answers plan.yaml'),
+  ];
+};
 
 export const createWithCa: Advice = ({ value }) => {
   const certificate = value('--ca', '--ca-cert', '--cacert', '--ca-file') ?? 'CERTIFICATE';

@@ -134,6 +134,11 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['none', 'init --ssh me@a,me@b --dry-run', /^.* over SSH: quorate init me@a me@b --dry-run /],
   ['none', 'init --generate-only --hosts m1=a,m2=b', /^.*: quorate init a b --files-only --dir DIR$/],
   ['none', 'init a b --files-only --san lb', /init a b --files-only --yes --dry-run .*\nadd "addresses/],
+  [
+    'none',
+    'init --generate-only --hosts a,b --san lb --data-dir /srv',
+    /init a b --files-only --yes --dry-run .*\nadd "addresses.*\nadd "dataDir.*\nthen run: /,
+  ],
   ['none', 'init --ca-cert a.crt --ca-key a.key', /cert ca-import a.crt a.key /],
   ['none', 'init --from-snapshot a.db', /snapshot restore a.db /],
   [
