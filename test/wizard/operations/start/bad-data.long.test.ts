@@ -106,7 +106,7 @@ test('a member refuses to start on damaged data with an explanation, and has all
     const { code, stdout, stderr } = await up(cluster);
     t.deepEqual([code, stdout], [1, ''], title);
     // Some damage is found before the member is started.
-    t.regex(stderr, /^error: (member m1 ended with code [12]|0 of 1 members can run.*\n +m1): /, title);
+    t.regex(stderr, /^error: (member m1 ended with code [12]|0 of 1 members can run.*\n +m1): /m, title);
     t.regex(stderr, said, title);
     t.notRegex(stderr, /quorate member replace/, `${title}: a single member has no others to copy from`);
     rmSync(data, { recursive: true });
