@@ -69,8 +69,10 @@ function matchesOptions(plan: Plan, given: Options<'init'>): boolean {
   const typed = parseServerList(String(servers)).servers;
   return (
     typed.length === plan.members.length &&
-    typed.every(({ destination }) =>
-      plan.members.some(({ host, ssh = host, local }) => ssh === destination || (local && isOwnHost(destination))),
+    typed.every(({ destination, name }) =>
+      plan.members
+        .filter((member) => name === undefined || member.name === name)
+        .some(({ host, ssh = host, local }) => ssh === destination || (local && isOwnHost(destination))),
     )
   );
 }

@@ -7,7 +7,7 @@ import { quoteValue } from '../util/format.js';
 import { urlHost } from './address.js';
 import { sshArgumentSchema, sshSchema } from './operation-schema.js';
 import type { Plan } from './plan.js';
-import { hostRule, portRule } from './rules.js';
+import { hostRule, memberNameRule, portRule } from './rules.js';
 
 export interface TypedServer {
   /** The argument for ssh. */
@@ -15,6 +15,8 @@ export interface TypedServer {
   readonly user: string | undefined;
   /** An address, a host name, or an alias from ssh's configuration. */
   readonly host: string;
+  /** Of its member, if it was typed. */
+  readonly name?: string;
 }
 
 export interface ServerList {
@@ -57,6 +59,15 @@ export function parseServer(word: string): TypedServer {
   return { destination, user, host };
 }
 
+/** `NAME=SERVER`, as in etcd's --initial-cluster. */
+function parseNamedServer(word: string): TypedServer {
+  const [, name, server] = /^([^@=]+)=(.+)$/.exec(word) ?? [];
+  if (name === undefined || server === undefined) return parseServer(word);
+  const finding = memberNameRule(name);
+  if (finding !== undefined) refuse(finding.what, finding.hint);
+  return { ...parseServer(server), name };
+}
+
 /** Servers are separated by spaces or commas. @throws WizardError `answer-refused` */
 export function parseServerList(text: string): ServerList {
   const words = (text.match(/"[^"]*"|'[^']*'|[^\s,;]+/g) ?? []).map((word) => word.replace(/^(["'])(.*)\1$/, '$2'));
@@ -65,7 +76,7 @@ export function parseServerList(text: string): ServerList {
   const ssh = {};
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     if (!word.startsWith('-')) {
-      if (word !== 'ssh') servers.push(parseServer(word));
+      if (word !== 'ssh') servers.push(parseNamedServer(word));
       continue;
     }
     const hint = `${[...sshOptions.keys()].join(', ')} apply to all servers; put anything else in ~/.ssh/config`;
@@ -82,8 +93,14 @@ export function parseServerList(text: string): ServerList {
     ({ destination }, at) => servers.findIndex((each) => each.destination === destination) < at,
   );
   if (twice !== undefined) refuse(`${twice.destination} is named twice`, 'each member needs a server of its own');
+  const names = memberNames(servers);
+  const shared = names.find((name, at) => names.indexOf(name) < at);
+  if (shared !== undefined) refuse(`two members would be named ${shared}`, 'give each its own name: NAME=SERVER');
   return { servers, ssh };
 }
+
+export const memberNames = (servers: readonly TypedServer[]): readonly string[] =>
+  servers.map(({ name }, at) => name ?? `m${at + 1}`);
 
 /** Whether a member's address was typed as USER@HOST. */
 export const isLogin = (address: string): boolean => address.includes('@');

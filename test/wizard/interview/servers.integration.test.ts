@@ -15,6 +15,7 @@ for (const [typed, destinations, ssh = {}] of [
   ['me@db:2222 ssh://[2001:db8::1]:22', ['ssh://me@db:2222', 'ssh://[2001:db8::1]:22']],
   ['ann@example.org@db', ['ann@example.org@db']],
   ['ssh -i "/my keys/a.pem" me@a ssh -i "/my keys/a.pem" me@b', ['me@a', 'me@b'], { key: '/my keys/a.pem' }],
+  ['etcd1=me@a,etcd2=b', ['me@a', 'b']],
   ['-J bastion -p 22 -l me a', ['a'], { jump: 'bastion', port: 22, user: 'me' }],
 ] as const)
   test(`servers can be typed as ${JSON.stringify(typed)}`, (t) => {
@@ -26,6 +27,9 @@ for (const [typed, message] of [
   [' , ', /at least one/],
   ['10.0.1', /not a valid IPv4/],
   ['a a', /named twice/],
+  ['m2=a b', /two members would be named m2/],
+  ['a/b=db', /member name/],
+  ['a=https://db:2380', /not a server/],
   ['me@', /not a server/],
   ['https://db', /not a server/],
   ['db:70000', /not a valid port/],

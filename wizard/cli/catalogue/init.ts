@@ -4,7 +4,10 @@ export const setupCommands = {
   init: defineCommand({
     isDefault: true,
     summary: 'set up a cluster on this machine or on servers, or manage it from a menu',
-    arguments: { '[hosts...]': 'servers to install it on, as for ssh: [USER@]HOST; localhost installs a service here' },
+    arguments: {
+      '[hosts...]':
+        'servers to install it on, as for ssh: [USER@]HOST, after NAME= to name its member; localhost installs a service here',
+    },
     options: {
       '--files-only': 'only write certificates, systemd units and a README for these hosts; logs in to none',
       '--static-pods': 'static pod manifests for these hosts, instead of systemd units',

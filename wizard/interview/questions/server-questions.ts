@@ -6,7 +6,7 @@ import { type Answers, assumed, createChoiceQuestion, type Question } from '../.
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { publicAddress } from '../../plan/server-addresses.js';
-import { parseServerList } from '../../plan/server-list.js';
+import { memberNames, parseServerList } from '../../plan/server-list.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
@@ -67,7 +67,7 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
     const server = facts[at];
     const host =
       (server && (answers.network === 'public' ? outerAddress(server) : server.address)) ?? servers[at]?.host ?? '';
-    const line = printMemberLine({ name: `m${at + 1}`, host, clientPort: 2379, peerPort: 2380 });
+    const line = printMemberLine({ name: memberNames(servers)[at] ?? '', host, clientPort: 2379, peerPort: 2380 });
     yield assumed(planQuestion(answers, id, `Member ${at + 1} of ${servers.length}: name and address`, line));
   }
   if (facts.length > 0) yield* preflightQuestions(answers, environment, facts);
