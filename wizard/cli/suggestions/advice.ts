@@ -29,12 +29,11 @@ import {
 import { addMember, destroy, followLogs, restart, scale, start, stop, upgrade } from './member-advice.js';
 import {
   createCluster,
-  createFromPlan,
-  createWithCa,
+  createWithInit,
   generateFiles,
   keepBackups,
-  planFlags,
   scheduleUpkeep,
+  setupFlags,
 } from './setup-advice.js';
 import { type Advice, editPlanStep, step } from './situation.js';
 
@@ -76,14 +75,14 @@ const usePlanFile =
     ];
   };
 
-const restoreIntoNewCluster: Advice = ({ value }) => {
-  const file = value('--from-snapshot', '--snapshot', '--restore') ?? 'FILE';
-  return [step('run init without this option, and then', 'snapshot restore', file)];
-};
-
 const limitAccess: Advice = ({ value }) => {
   const typed = value('--ttl', '--for') ?? `${value('--days') ?? 30}d`;
   return [{ text: `--until ${typed} ends the user's access; their certificate lasts for the plan's pki.certDays` }];
+};
+
+const renewFor: Advice = ({ operands, value }) => {
+  const days = /^(\d+)d?$/.exec(value('--ttl', '--validity') ?? '')?.[1] ?? 'N';
+  return [step("for the certificate's validity", 'user renew', operands[0] ?? 'NAME', '--days', days)];
 };
 
 const limitInvitation: Advice = ({ value }) => {
@@ -104,13 +103,10 @@ const listKeys: Advice = ({ operands }) => [
  */
 const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The cluster and its members
-  ['create, new, setup, install, provision, init --hosts, init --host, init --servers, init --local', createCluster],
-  ['init --ssh, init --generate-only', createCluster],
-  [planFlags.map((flag) => `init ${flag}`).join(', '), createFromPlan],
-  ['init --ca, init --ca-cert, init --cacert, init --ca-file, init --ca-key', createWithCa],
-  ['init --from-snapshot, init --snapshot, init --restore', restoreIntoNewCluster],
+  ['create, new, setup, install, provision', createCluster],
+  [setupFlags.map((flag) => `init ${flag}`).join(', '), createWithInit],
   ['generate, gen, render, template, systemd, unit, units, manifest, manifests, config generate', generateFiles],
-  ['export systemd, export units, init --systemd, init --no-ssh, init --offline, init --no-deploy', generateFiles],
+  ['export systemd, export units', generateFiles],
   [
     'up --members, up --nodes, up --replicas',
     run('the size is chosen when the cluster is created', 'init --members N'),
@@ -193,7 +189,8 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['grant, access grant, user grant …, user grant --role, user update, user edit', grantRole],
   ['user grant --read, user grant --write, user grant --readwrite, user grant --prefix', grantThroughRole],
   ['user revoke --read, user revoke --write, user revoke --readwrite', revokeRole],
-  ['extend, user extend, user expire, user renew --expires, user renew --until, user renew --ttl', changeEndDate],
+  ['extend, user extend, user expire, user renew --expires, user renew --until', changeEndDate],
+  ['user renew --ttl, user renew --validity', all(renewFor, changeEndDate)],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
   ['access revoke, user revoke --role, user revoke --prefix, user disable, user lock', revokeRole],
   ['revoke, user revoke …', revokeAccess],

@@ -44,7 +44,18 @@ function findMistyped(typed: string, valid: readonly string[]): string | undefin
 const argumentFlags = /^(?:-o|--(?:name|user|member|serial|file|from|out|output|rev|revision))$/;
 
 /** Any other option is assumed to take a value. */
-const switches = ['--prefix', '--from-key', '--follow', '-f', '--force', '--yes', '-y', '--json'];
+const switches = [
+  '--prefix',
+  '--from-key',
+  '--follow',
+  '-f',
+  '--force',
+  '--yes',
+  '-y',
+  '--json',
+  '--files-only',
+  '--no-start',
+];
 
 const argumentsOf = ({ words, rest }: Line): readonly string[] => [
   ...words,
@@ -79,6 +90,7 @@ async function advise({ line, dir, interactive }: Attempt, keys: readonly string
     dir,
     operands: argumentsOf(line).slice(name.split(' ').length),
     apply: interactive ? 'apply' : 'apply --live --yes',
+    flags: [...new Set(line.rest.filter(isOption).map(flagOf))],
     values: (flag) => optionValues(line, flag),
     has: (...flags) => line.rest.some((arg) => flags.includes(flagOf(arg))),
     value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],

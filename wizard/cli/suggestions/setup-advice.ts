@@ -5,117 +5,139 @@ import { command, type NextStep } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { manifestFolder, membersFolder } from '../../workspace/layout.js';
+import { caFlags, planChanges, snapshotFlags, unitNotes, useDropIn, wishFlags } from './setup-wishes.js';
 import { type Advice, editPlanStep, type Situation, step, withFlag } from './situation.js';
 
 const hostFlags = ['--hosts', '--host', '--servers', '--ssh'];
+const filesOnlyFlags = ['--generate-only', '--no-start', '--no-ssh', '--no-deploy', '--offline', '--systemd'];
 
-/** Other tools take `NAME=ADDRESS`. */
-const typedHosts = ({ value }: Situation): readonly string[] | undefined =>
-  value(...hostFlags)
-    ?.split(',')
-    .map((host) => host.replace(/^.*=/, ''));
+/** The options that `init` lacks, and that this advice answers. */
+export const setupFlags: readonly string[] = [...hostFlags, ...filesOnlyFlags, '--local', ...wishFlags];
+
+const keptOptions = ['--name', '--members', '--engine', '--for', '--etcd', '--node'];
+const answeredFlags = [
+  ...setupFlags,
+  ...keptOptions,
+  '--files-only',
+  '--static-pods',
+  '--dry-run',
+  '--yes',
+  '-y',
+  '--dir',
+];
+
+const typedHosts = ({ value }: Situation): readonly string[] | undefined => value(...hostFlags)?.split(',');
+
+const folderOption = ({ cluster }: Situation): readonly string[] =>
+  cluster.mode === 'none' ? [] : ['--dir', 'NEW_FOLDER'];
 
 /** The options of `init` among those that were typed. */
-function initOptions(situation: Situation): readonly string[] {
-  const { cluster, operands, value, has } = situation;
+function initOptions({ value, has }: Situation, isFilesOnly: boolean): readonly string[] {
+  const kept = isFilesOnly ? ['--name', '--engine', '--for'] : keptOptions;
   return [
-    ...withFlag('--name', value('--name') ?? (typedHosts(situation) && operands[0])),
-    ...withFlag('--engine', value('--engine')),
-    ...withFlag('--for', value('--for')),
-    ...(has('--dry-run') ? ['--dry-run'] : []),
-    ...(cluster.mode === 'none' ? [] : ['--dir', 'NEW_FOLDER']),
+    ...kept.flatMap((flag) => withFlag(flag, value(flag))),
+    ...(has('--static-pods') ? ['--static-pods'] : []),
+    ...(isFilesOnly ? ['--files-only'] : []),
   ];
 }
 
-const wantsFilesOnly = ({ has }: Situation): boolean => has('--files-only', '--generate-only');
-
-export const createCluster: Advice = (situation) => {
-  const { value, has } = situation;
-  if (has(...planFlags)) return createFromPlan(situation);
-  const hosts = typedHosts(situation);
-  const options = initOptions(situation);
-  const words = [...(hosts ?? ['HOST…']), ...options];
-  const files = step('to only write the files for servers', 'init', ...words, '--files-only');
-  if (wantsFilesOnly(situation)) return [files];
-  const local =
-    hosts === undefined
-      ? [step('for a cluster on this machine', 'init', ...withFlag('--members', value('--members')), ...options)]
-      : [];
-  return [...local, step('to install one on servers over SSH', 'init', ...words), files];
-};
-
-/** `init` has options only for the common choices. These others are made in a plan. */
-const planWishes: readonly (readonly [flags: readonly string[], change: string])[] = [
-  [['--port', '--base-port', '--client-port', '--peer-port'], "set each member's clientPort and peerPort"],
-  [['--san', '--sans', '--dns', '--ip'], 'add "addresses: [NAME]" to each member'],
-  [['--set', '--setting', '--etcd-arg', '--etcd-flag'], 'add "settings: { FLAG: VALUE }" to cluster'],
-  [['--data-dir'], 'add "dataDir: FOLDER" to cluster'],
-  [['--key-type', '--key-algorithm'], 'set pki.keyType'],
-];
-
-export const planFlags: readonly string[] = planWishes.flatMap(([flags]) => flags);
-
-export const createFromPlan: Advice = (situation) => {
-  const { operands, value, has } = situation;
-  const hosts = typedHosts(situation) ?? operands;
-  const own = ['--name', '--members', '--engine', '--for'].flatMap((flag) => withFlag(flag, value(flag)));
-  const mode = [
-    ...(wantsFilesOnly(situation) ? ['--files-only'] : []),
-    ...(has('--static-pods') ? ['--static-pods'] : []),
-  ];
-  const changes = planWishes.filter(([flags]) => has(...flags)).map(([, change]) => ({ text: change }));
+/** @param hosts undefined if none were typed */
+function initSteps(situation: Situation, hosts: readonly string[] | undefined, isFilesOnly: boolean): NextStep[] {
+  const folder = folderOption(situation);
+  const last = [...(situation.has('--dry-run') ? ['--dry-run'] : []), ...folder];
+  const servers = hosts ?? ['HOST…'];
+  const changes = planChanges(situation);
+  if (changes.length > 0) {
+    const words = [...(isFilesOnly ? servers : (hosts ?? [])), ...initOptions(situation, isFilesOnly), ...folder];
+    return [
+      { text: `write a plan: ${command('init', ...words, '--yes', '--dry-run')} >plan.yaml` },
+      ...changes.map((text) => ({ text })),
+      step('then run', 'init --answers plan.yaml', ...last),
+    ];
+  }
+  const files = step(
+    'to write systemd units and certificates without contacting a host',
+    'init',
+    ...servers,
+    ...initOptions(situation, true),
+    ...last,
+  );
+  if (isFilesOnly) return [files];
+  const options = [...initOptions(situation, false), ...last];
   return [
-    { text: `write a plan: ${command('init', ...hosts, ...own, ...mode, '--yes', '--dry-run')} >plan.yaml` },
-    ...changes,
-    step('then run', 'init --answers plan.yaml'),
+    ...(hosts === undefined ? [step('for a cluster on this machine', 'init', ...options)] : []),
+    step('to install one on servers over SSH', 'init', ...servers, ...options),
+    files,
   ];
-};
+}
 
-export const createWithCa: Advice = ({ value }) => {
-  const certificate = value('--ca', '--ca-cert', '--cacert', '--ca-file') ?? 'CERTIFICATE';
+/** Answers all typed options at once. Advice that dropped one, such as a CA, would create another cluster than was meant. */
+function creationSteps(situation: Situation, hosts: readonly string[] | undefined, isFilesOnly: boolean): NextStep[] {
+  const { flags, value, has } = situation;
+  const folder = folderOption(situation);
+  const ca = [value(...caFlags) ?? 'CERTIFICATE', value('--ca-key') ?? 'KEY'];
+  const snapshot = value(...snapshotFlags) ?? 'FILE';
+  const unanswered = flags.filter((flag) => !answeredFlags.includes(flag));
   return [
-    step('import the CA', 'cert ca-import', certificate, value('--ca-key') ?? 'KEY'),
-    { text: 'then run init without these options' },
+    ...(has(...caFlags, '--ca-key') ? [step('first import the CA', 'cert ca-import', ...ca, ...folder)] : []),
+    ...initSteps(situation, hosts, isFilesOnly),
+    ...(has(...snapshotFlags) ? [step('once it runs', 'snapshot restore', snapshot, ...folder)] : []),
+    ...unitNotes(situation, value('--engine') === 'etcd' ? 'etcd' : 'quorate'),
+    ...(unanswered.length > 0 ? [{ text: `this leaves out ${unanswered.join(', ')}` }] : []),
   ];
-};
+}
+
+/** In other tools, the first argument is the cluster's name. */
+function withTypedName(situation: Situation): Situation {
+  const { operands, value } = situation;
+  return { ...situation, value: (...flags) => value(...flags) ?? (flags.includes('--name') ? operands[0] : undefined) };
+}
+
+const wantsFilesOnly = ({ has }: Situation): boolean => has('--files-only', ...filesOnlyFlags);
+
+export const createCluster: Advice = (situation) =>
+  creationSteps(withTypedName(situation), typedHosts(situation), wantsFilesOnly(situation));
+
+/** The arguments of `init` are hosts, unless an option names them. */
+export const createWithInit: Advice = (situation) =>
+  situation.operands.length === 0 || situation.has(...hostFlags)
+    ? createCluster(situation)
+    : creationSteps(situation, situation.operands, wantsFilesOnly(situation));
 
 export const keepBackups: Advice = (situation) => {
   const keep = situation.value('--keep', '--retain', '--retention') ?? 'N';
-  return [editPlanStep(situation, `for the number of backups, set "upkeep: { backups: { keep: ${keep} } }"`)];
+  return [editPlanStep(situation, `for the number of backups, set upkeep.backups.keep to ${keep}`)];
 };
 
-export const scheduleUpkeep: Advice = (situation) => [
-  step('for daily backups and certificate renewal', 'upkeep --install'),
-  ...(situation.has('--keep', '--retain', '--retention') ? keepBackups(situation) : []),
-];
-
-/** What generators of units have options for. */
-const unitWishes: readonly (readonly [flags: string, advice: (situation: Situation, unit: string) => NextStep])[] = [
-  ['--diff, --check, --dry-run', () => step('to compare the files with the plan', 'plan --offline')],
-  ['--data-dir', (situation) => editPlanStep(situation, "for the data's folder, set cluster.dataDir")],
-  ['--hardened, --harden, --sandbox', () => ({ text: 'the units are always sandboxed' })],
-  [
-    '--set, --memory-max, --limit-nofile, --cpu-quota, --env',
-    (_, unit) => ({ text: `limits and other directives belong in a drop-in; on each host: systemctl edit ${unit}` }),
-  ],
-  [
-    '--user, --group, --run-as',
-    (_, unit) => ({ text: `members are system services, and their account is always ${unit}` }),
-  ],
-  [
-    '--etcd, --etcd-binary, --binary',
-    ({ dir }) => ({ text: `${join(dir, membersFolder, 'README.md')} says where to put the program, or a link to it` }),
-  ],
-];
+export const scheduleUpkeep: Advice = (situation) => {
+  const { cluster, has } = situation;
+  const isOnHosts = cluster.plan?.upkeep?.onHosts === true;
+  return [
+    ...(isOnHosts ? [{ text: "a timer for backups is already among each host's units" }] : []),
+    step(isOnHosts ? 'for certificate renewal' : 'for daily backups and certificate renewal', 'upkeep --install'),
+    ...(has('--schedule', '--at')
+      ? [{ text: 'the plan has the interval, upkeep.backups.everyHours, but no time of day' }]
+      : []),
+    ...(has('--keep', '--retain', '--retention') ? keepBackups(situation) : []),
+  ];
+};
 
 function unitSteps(situation: Situation, plan: Plan): readonly NextStep[] {
   const { dir, value, has } = situation;
   const { service } = commonLayout(plan);
-  const wished = unitWishes.filter(([flags]) => has(...flags.split(', ')));
-  if (wished.length > 0) return wished.map(([, advice]) => advice(situation, service));
-  const units = join(dir, membersFolder, value('--member', '--name') ?? 'NAME', 'etc/systemd/system');
+  // Generators of units use --set for directives.
+  const setsDirective = /^[A-Z]/.test(value('--set') ?? '');
+  const wished = [
+    ...(has('--diff', '--check', '--dry-run') ? [step('to compare the files with the plan', 'plan --offline')] : []),
+    ...(setsDirective
+      ? [{ text: useDropIn(service) }]
+      : planChanges(situation).map((change) => editPlanStep(situation, change))),
+    ...unitNotes(situation, service),
+  ];
+  if (wished.length > 0) return wished;
+  const units = join(dir, membersFolder, value('--member', '--node', '--name') ?? 'NAME', 'etc/systemd/system');
   return [
-    { text: `the units are in ${units}; the other folders of a member have its private keys` },
+    { text: `the units are in ${units}; the other folders of a member have its settings and private keys` },
     step('to update them after an edit of the plan', 'apply'),
   ];
 }
@@ -123,14 +145,13 @@ function unitSteps(situation: Situation, plan: Plan): readonly NextStep[] {
 export const generateFiles: Advice = (situation) => {
   const { cluster, dir, operands, has } = situation;
   if (has('--schedule') || operands.some((word) => ['timer', 'renew'].includes(word))) return scheduleUpkeep(situation);
-  const text = 'to write systemd units and certificates without contacting a host (--static-pods for manifests)';
-  if (cluster.mode === 'none') return [step(text, 'init HOST… --files-only')];
-  if (cluster.mode === 'local' && has('--user'))
+  if (cluster.mode === 'local' && has('--user', '--user-unit', '--user-units'))
     return [
       step('there are no user units; after a reboot, this prints a crontab line that starts the members', 'status'),
     ];
-  if (cluster.mode === 'local' || cluster.mode === 'external')
-    return [step(text, 'init HOST… --files-only --dir NEW_FOLDER')];
+  const hosts = typedHosts(situation);
+  if (hosts !== undefined || cluster.mode === 'none' || cluster.mode === 'local' || cluster.mode === 'external')
+    return creationSteps(situation, hosts, true);
   if (cluster.plan.cluster.run === 'systemd') return unitSteps(situation, cluster.plan);
   const folder = join(dir, cluster.mode === 'statefulset' ? manifestFolder : membersFolder);
   return [step(`the members' files are in ${folder}; to update them after an edit of the plan`, 'apply')];

@@ -26,6 +26,8 @@ export interface Situation {
   readonly operands: readonly string[];
   /** The command that puts an edit of the plan into effect. */
   readonly apply: string;
+  /** The options that were typed, without their values. */
+  readonly flags: readonly string[];
   /** All values of an option. */
   values(flag: string): readonly string[];
   /** Whether any of these options was typed. */

@@ -42,7 +42,7 @@ function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, w
   if (/^deploy\b/.test(line)) t.is(mode, 'deployed', typed);
 }
 
-const withoutOptions = { has: () => false, values: () => [], value: () => undefined };
+const withoutOptions = { flags: [], has: () => false, values: () => [], value: () => undefined };
 
 async function checkAllAdvice(t: ExecutionContext, mode: Mode, engine: string): Promise<void> {
   const dir = await folderIn(t, mode, engine);
@@ -107,7 +107,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ],
   ['local', 'auth can-i put /a/x --as bea', /access explain bea \/a\/x /],
   ['local', 'certs rotate bea --revoke-old', /cert revoke bea .*\n.*cert renew --new-key bea /],
-  ['local', 'backup schedule daily --keep 7', /upkeep --install .*\n.*backups: \{ keep: 7 \}/],
+  ['local', 'backup schedule daily --keep 7', /upkeep --install .*\n.*backups.keep to 7 /],
   ['none', 'init --name prod --hosts a,b --files-only', /^.*: quorate init a b --name prod --files-only --dir DIR$/],
   [
     'local',
@@ -119,7 +119,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'user update bea --remove-role notes', /^.*user revoke bea notes --dir DIR$/],
   ['local', 'who-can write /a', /access matrix/],
   ['none', 'matrix', /\nto .*: quorate access matrix --help/],
-  ['local', 'init prod --hosts a,b', /quorate init a b --name prod --dir NEW_FOLDER --files-only$/],
+  ['local', 'init prod --hosts a,b', /quorate init a b --name prod --files-only --dir NEW_FOLDER$/],
   ['local', 'user add ann --read-only', /user add ann --read PREFIX /],
   ['local', 'export prometheus', /quorate monitoring FOLDER /],
   ['none', 'generate systemd', /quorate init HOST… --files-only --dir DIR$/],
@@ -132,7 +132,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['none', 'invite ann --expires 1h', /^--for 1h limits the link/],
   ['local', 'user add ann --days 7', /^--until 7d ends the user's access; their certificate lasts/],
   ['none', 'init --ssh me@a,me@b --dry-run', /^.* over SSH: quorate init me@a me@b --dry-run /],
-  ['none', 'init --generate-only --hosts m1=a,m2=b', /^.*: quorate init a b --files-only --dir DIR$/],
+  ['none', 'init --generate-only --hosts m1=a,m2=b', /^.*: quorate init m1=a m2=b --files-only --dir DIR$/],
   ['none', 'init a b --files-only --san lb', /init a b --files-only --yes --dry-run .*\nadd "addresses/],
   [
     'none',
@@ -140,6 +140,18 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
     /init a b --files-only --yes --dry-run .*\nadd "addresses.*\nadd "dataDir.*\nthen run: /,
   ],
   ['none', 'init --ca-cert a.crt --ca-key a.key', /cert ca-import a.crt a.key /],
+  [
+    'none',
+    'init --hosts a,b --ca-cert a.crt --ca-key a.key --no-start --colour',
+    /^.*cert ca-import a.crt a.key .*\n.*init a b --files-only .*\nthis leaves out --colour$/,
+  ],
+  ['none', 'init --client-port 1 --from-snapshot a.db', /clientPort.*\n.*--answers .*\n.*snapshot restore a.db /],
+  [
+    'systemd',
+    'render systemd --hosts a,b --data-dir /srv --memory-max 4G',
+    /init a b --files-only --dir NEW_FOLDER .*\n.*dataDir.*\n.*--answers .*\n.*systemctl edit quorate$/,
+  ],
+  ['local', 'user renew bea --ttl 90d', /user renew bea --days 90 .*\n.*user grant bea notes --until 90d /],
   ['none', 'init --from-snapshot a.db', /snapshot restore a.db /],
   [
     'systemd',
@@ -148,9 +160,9 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ],
   ['systemd', 'systemd generate --diff', /^.*: quorate plan --offline --dir DIR$/],
   ['systemd', 'systemd generate --set MemoryMax=4G', /^.*: systemctl edit etcd$/],
-  ['systemd', 'systemd generate --run-as svc --data-dir /srv', /cluster.dataDir .*\n.* account is always etcd$/],
+  ['systemd', 'systemd generate --run-as svc --data-dir /srv', /"dataDir: FOLDER" .*\n.* account is always etcd$/],
   ['local', 'systemd generate --user', /^there are no user units/],
-  ['local', 'systemd backup --schedule 02:00 --keep 14', /upkeep --install .*\n.*keep: 14/],
+  ['local', 'systemd backup --schedule 02:00 --keep 14', /upkeep --install .*\n.*no time of day\n.*keep to 14/],
   ['local', 'systemd renew', /upkeep --install/],
   ['none', 'deploy --remote', /^the options of deploy are --yes, /],
   ['none', 'user remote ann', /^the commands of user are add, /],
@@ -198,6 +210,16 @@ test('init takes a setting by the plan that its hint writes, and says that it us
   t.is((await runHere(['cert', 'ca-import', ...ca, ...other])).code, 0);
   const imported = await runHere(['init', '127.0.0.1', '--files-only', '--yes', ...other]);
   t.regex(imported.stderr, /CA +demo CA, already in the folder/);
+});
+
+test('init names the members as in NAME=HOST, and does not resume with other names', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const init = (hosts: string) => runHere(['init', hosts, '--files-only', '--yes', '--dir', dir]);
+  const { code, stderr } = await init('db1=192.0.2.1,192.0.2.2,db3=192.0.2.3');
+  t.is(code, 0, stderr);
+  const settings = readFileSync(join(dir, 'members/db3/etc/quorate/member.env'), 'utf8');
+  t.regex(settings, /INITIAL_CLUSTER="?db1=https:\/\/192.0.2.1:2380,m2=https:\/\/192.0.2.2:2380,db3=/);
+  t.not((await init('other=192.0.2.1,192.0.2.2,db3=192.0.2.3')).code, 0);
 });
 
 test('only commands that check the plan warn of an even number of members', async (t) => {
