@@ -10,7 +10,7 @@ import { formatMessage } from 'publint/utils';
 import { temporaryFolder } from '../support/folders.js';
 import { appliedCluster } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
-import { execute } from '../support/programs.js';
+import { execute, executeOnline } from '../support/programs.js';
 import { eventually } from '../support/wait.js';
 
 const top = fileURLToPath(new URL('../../../', import.meta.url));
@@ -22,12 +22,7 @@ async function installed(t: ExecutionContext): Promise<string> {
   const { stdout } = await execute('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: top });
   const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--omit=dev'];
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  const install = ['install', ...flags, join(folder, stdout.trim())];
-  // Set by .ci/isolated.
-  const network = process.env.QUORATE_REGISTRY_NETWORK;
-  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.QUORATE_REGISTRY_CA_CERTS };
-  if (network === undefined) await execute('npm', install, { cwd: folder });
-  else await execute('nsenter', [`--net=${network}`, 'npm', ...install], { cwd: folder, env });
+  await executeOnline(['npm', 'install', ...flags, join(folder, stdout.trim())], folder);
   return folder;
 }
 

@@ -5,7 +5,8 @@ import { releaseInstallPath } from '../../../wizard/packaging/archive.js';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
-import { quorate } from '../../support/quorate.js';
+import { executeOnline } from '../../support/programs.js';
+import { main } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
@@ -15,8 +16,9 @@ judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built 
   t.timeout(600_000);
   const folder = temporaryFolder(t);
   const archive = join(folder, 'quorate.tar.gz');
-  const built = await quorate(['program', archive, '--arch', 'arm64'], '', { XDG_CACHE_HOME: folder });
-  t.is(built.code, 0, built.stderr);
+  await executeOnline([process.execPath, main, 'program', archive, '--arch', 'arm64'], folder, {
+    XDG_CACHE_HOME: folder,
+  });
   execFileSync('tar', ['-xzf', archive, '-C', folder]);
 
   const home = join(folder, releaseInstallPath(version()));
