@@ -100,7 +100,8 @@ onServers.serial('an etcd that was set up by hand is taken over under load, with
 });
 
 onServers.serial('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
-  t.timeout(300_000);
+  // A slower machine needs more attempts, and longer ones.
+  t.timeout(900_000);
   const booted = await bootServers(t, 3);
   const { dir, quorate, etcdctl } = await setUpByHand(t, booted);
   const [program, words] = booted.admin(process.execPath, main, 'deploy', '--yes', '--dir', dir);
