@@ -47,7 +47,7 @@ const catalogue = {
     options: {
       '--live': 'in scripts: change the running cluster too; exit code 2 if something is left to you',
       '-y, --yes':
-        'do not ask, even to revoke deleted users or for a CA passphrase; without --live, only write the files',
+        'do not ask, even to revoke deleted users or for a CA passphrase; without --live, change only the files',
       ...releaseOptions,
       ...jsonOption,
     },

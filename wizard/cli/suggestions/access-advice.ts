@@ -124,13 +124,16 @@ export const grantThroughRole: Advice = (situation) => {
   const others = situation.values('--role').flatMap((each) => ['--role', each]);
   const password = situation.has('--password') ? ['--password'] : [];
   const permissions = permissionOptions(situation);
+  const everyKey = permissions.includes('PREFIX') ? [{ text: "the prefix '' means every key" }] : [];
   if (!users.some((user) => user.name === name))
     return [
       step('to add the user with a new role', 'user add', name, ...permissions, ...others, ...until, ...password),
+      ...everyKey,
     ];
   return [
     step('permissions belong to a role, so create one', 'role add', role, ...permissions),
     step('then grant it', 'user grant', name, role, ...until),
+    ...everyKey,
   ];
 };
 

@@ -31,12 +31,16 @@ const typedHosts = ({ value }: Situation): readonly string[] | undefined => valu
 const folderOption = ({ cluster }: Situation): readonly string[] =>
   cluster.mode === 'none' ? [] : ['--dir', 'NEW_FOLDER'];
 
+const wantsStaticPods = ({ value, has }: Situation): boolean =>
+  has('--static-pods') || /^static-pods?$/.test(value('--mode') ?? '');
+
 /** The options of `init` among those that were typed. */
-function initOptions({ value, has }: Situation, isFilesOnly: boolean): readonly string[] {
+function initOptions(situation: Situation, isFilesOnly: boolean): readonly string[] {
+  const { value } = situation;
   const kept = isFilesOnly ? ['--name', '--engine', '--for'] : keptOptions;
   return [
     ...kept.flatMap((flag) => withFlag(flag, value(flag))),
-    ...(has('--static-pods') ? ['--static-pods'] : []),
+    ...(wantsStaticPods(situation) ? ['--static-pods'] : []),
     ...(isFilesOnly ? ['--files-only'] : []),
   ];
 }
@@ -56,7 +60,7 @@ function initSteps(situation: Situation, hosts: readonly string[] | undefined, i
     ];
   }
   const files = step(
-    'to write systemd units and certificates without contacting a host',
+    "to write the servers' files without contacting a host",
     'init',
     ...servers,
     ...initOptions(situation, true),
@@ -77,7 +81,8 @@ function creationSteps(situation: Situation, hosts: readonly string[] | undefine
   const folder = folderOption(situation);
   const ca = [value(...caFlags) ?? 'CERTIFICATE', value('--ca-key') ?? 'KEY'];
   const snapshot = value(...snapshotFlags) ?? 'FILE';
-  const unanswered = flags.filter((flag) => !answeredFlags.includes(flag));
+  const answered = [...answeredFlags, ...(wantsStaticPods(situation) ? ['--mode'] : [])];
+  const unanswered = flags.filter((flag) => !answered.includes(flag));
   return [
     ...(has(...caFlags, '--ca-key') ? [step('first import the CA', 'cert ca-import', ...ca, ...folder)] : []),
     ...initSteps(situation, hosts, isFilesOnly),
@@ -109,15 +114,18 @@ export const keepBackups: Advice = (situation) => {
   return [editPlanStep(situation, `for the number of backups, set upkeep.backups.keep to ${keep}`)];
 };
 
+const scheduleFlags = ['--schedule', '--at', '--timer', '--backup-timer'];
+
 export const scheduleUpkeep: Advice = (situation) => {
   const { cluster, has } = situation;
   const isOnHosts = cluster.plan?.upkeep?.onHosts === true;
   return [
     ...(isOnHosts ? [{ text: "a timer for backups is already among each host's units" }] : []),
     step(isOnHosts ? 'for certificate renewal' : 'for daily backups and certificate renewal', 'upkeep --install'),
-    ...(has('--schedule', '--at')
+    ...(has(...scheduleFlags)
       ? [{ text: 'the plan has the interval, upkeep.backups.everyHours, but no time of day' }]
       : []),
+    ...(has('--backup-dir') ? [{ text: `the folder is upkeep.backups.${isOnHosts ? 'hostFolder' : 'folder'}` }] : []),
     ...(has('--keep', '--retain', '--retention') ? keepBackups(situation) : []),
   ];
 };
@@ -144,7 +152,8 @@ function unitSteps(situation: Situation, plan: Plan): readonly NextStep[] {
 
 export const generateFiles: Advice = (situation) => {
   const { cluster, dir, operands, has } = situation;
-  if (has('--schedule') || operands.some((word) => ['timer', 'renew'].includes(word))) return scheduleUpkeep(situation);
+  if (has(...scheduleFlags) || operands.some((word) => ['timer', 'renew'].includes(word)))
+    return scheduleUpkeep(situation);
   if (cluster.mode === 'local' && has('--user', '--user-unit', '--user-units'))
     return [
       step('there are no user units; after a reboot, this prints a crontab line that starts the members', 'status'),

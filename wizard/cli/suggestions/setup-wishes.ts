@@ -14,6 +14,7 @@ const planWishes: Wishes<string> = [
   ['--data-dir', 'add "dataDir: FOLDER" to cluster'],
   ['--key-type, --key-algorithm', 'set pki.keyType'],
   ['--days, --cert-days, --validity, --cert-validity', 'set pki.certDays, and remove each longLived'],
+  ['--ca-days, --ca-validity', 'set pki.caDays'],
 ];
 
 export const useDropIn = (unit: string): string =>
@@ -25,7 +26,7 @@ const unitWishes: Wishes<(unit: string) => string> = [
   ['--memory-max, --limit-nofile, --cpu-quota, --env, --restart, --restart-sec', useDropIn],
   ['--user, --group, --run-as', (unit) => `members are system services, and their account is always ${unit}`],
   ['--user-unit, --user-units', () => 'there are no user units'],
-  ['--etcd-binary, --binary', () => 'the units look for the program in /usr/local/bin and /usr/bin: put a link there'],
+  ['--etcd-binary, --binary', (unit) => `the units run ${unit} from /usr/local/bin or /usr/bin; a link there will do`],
 ];
 
 export const caFlags: readonly string[] = ['--ca', '--ca-cert', '--cacert', '--ca-file'];

@@ -120,7 +120,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'who-can write /a', /access matrix/],
   ['none', 'matrix', /\nto .*: quorate access matrix --help/],
   ['local', 'init prod --hosts a,b', /quorate init a b --name prod --files-only --dir NEW_FOLDER$/],
-  ['local', 'user add ann --read-only', /user add ann --read PREFIX /],
+  ['local', 'user add ann --read-only', /user add ann --read PREFIX .*\nthe prefix '' means every key$/],
   ['local', 'export prometheus', /quorate monitoring FOLDER /],
   ['none', 'generate systemd', /quorate init HOST… --files-only --dir DIR$/],
   ['local', 'render', /--files-only --dir NEW_FOLDER$/],
@@ -151,6 +151,9 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
     'render systemd --hosts a,b --data-dir /srv --memory-max 4G',
     /init a b --files-only --dir NEW_FOLDER .*\n.*dataDir.*\n.*--answers .*\n.*systemctl edit quorate$/,
   ],
+  ['none', 'init --hosts a --mode static-pod --no-start', /^.*init a --static-pods --files-only --dir DIR$/],
+  ['none', 'init --ca-days 900', /\nset pki.caDays\n/],
+  ['systemd', 'systemd --backup-timer 02:00 --backup-dir /b', /no time of day\nthe folder is upkeep.backups.folder$/],
   ['local', 'user renew bea --ttl 90d', /user renew bea --days 90 .*\n.*user grant bea notes --until 90d /],
   ['none', 'init --from-snapshot a.db', /snapshot restore a.db /],
   [
