@@ -39,8 +39,11 @@ async function sendRefusedRequest(client: Client): Promise<Outcome> {
   return outcome;
 }
 
+/** Cancels `count` calls beyond the 500 a second that are always allowed, which on a slow machine are most of them. */
 async function cancelCalls({ client }: Scene, count: number): Promise<Outcome> {
-  for (let sent = 0; sent < count && client.isOpen; sent += 100) {
+  const began = performance.now();
+  const allowed = (): number => (500 * (performance.now() - began)) / 1000;
+  for (let sent = 0; sent < count + allowed() && client.isOpen; sent += 100) {
     const streams = times(100, () => client.open(watchMethods.watch));
     await client.get('k');
     // Leaves the callback of Node's HTTP/2 client before destroying its streams.
