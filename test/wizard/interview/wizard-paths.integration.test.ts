@@ -43,7 +43,7 @@ withSsh.test('servers can be pasted in lines, corrected after a failed login, an
   await choose(pane, 'Write it now', 'Change something');
   await take('which answer', /Which answer[\s\S]*⏎ select/);
   await select(pane, 'Cluster name');
-  await pane.shows(/\? Cluster name/);
+  await pane.shows(/^\? Cluster name/m);
   answer(pane, 'prod');
   t.false(existsSync(dir));
   await choose(pane, 'Write it now', 'Write the files');
