@@ -18,6 +18,7 @@ import {
   startsWith,
   subcommandsOf,
 } from './line.js';
+import { setupSwitches } from './setup-advice.js';
 import { readCluster, step, withFlag } from './situation.js';
 import { formatOptions, nouns } from './synonyms.js';
 import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
@@ -53,8 +54,8 @@ const switches = [
   '--yes',
   '-y',
   '--json',
-  '--files-only',
-  '--no-start',
+  '--dry-run',
+  ...setupSwitches,
 ];
 
 const argumentsOf = ({ words, rest }: Line): readonly string[] => [

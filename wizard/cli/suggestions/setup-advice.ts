@@ -11,13 +11,23 @@ import { type Advice, editPlanStep, type Situation, step, withFlag } from './sit
 const hostFlags = ['--hosts', '--host', '--servers', '--ssh'];
 const filesOnlyFlags = ['--generate-only', '--no-start', '--no-ssh', '--no-deploy', '--offline', '--systemd'];
 
+/** Options without a value, which hosts may follow. */
+export const setupSwitches: readonly string[] = ['--files-only', '--static-pods', '--local', ...filesOnlyFlags];
+
 /** The options that `init` lacks, and that this advice answers. */
 export const setupFlags: readonly string[] = [...hostFlags, ...filesOnlyFlags, '--local', ...wishFlags];
 
-const keptOptions = ['--name', '--members', '--engine', '--for', '--etcd', '--node'];
+/** With --files-only, `init` installs no programs, and the hosts give the number of members. */
+const keptOptions = (isFilesOnly: boolean): readonly string[] => [
+  '--name',
+  '--engine',
+  '--for',
+  ...(isFilesOnly ? [] : ['--members', '--etcd', '--node']),
+];
+
 const answeredFlags = [
   ...setupFlags,
-  ...keptOptions,
+  '--answers',
   '--files-only',
   '--static-pods',
   '--dry-run',
@@ -37,9 +47,8 @@ const wantsStaticPods = ({ value, has }: Situation): boolean =>
 /** The options of `init` among those that were typed. */
 function initOptions(situation: Situation, isFilesOnly: boolean): readonly string[] {
   const { value } = situation;
-  const kept = isFilesOnly ? ['--name', '--engine', '--for'] : keptOptions;
   return [
-    ...kept.flatMap((flag) => withFlag(flag, value(flag))),
+    ...keptOptions(isFilesOnly).flatMap((flag) => withFlag(flag, value(flag))),
     ...(wantsStaticPods(situation) ? ['--static-pods'] : []),
     ...(isFilesOnly ? ['--files-only'] : []),
   ];
@@ -51,6 +60,9 @@ function initSteps(situation: Situation, hosts: readonly string[] | undefined, i
   const last = [...(situation.has('--dry-run') ? ['--dry-run'] : []), ...folder];
   const servers = hosts ?? ['HOST…'];
   const changes = planChanges(situation);
+  const plan = situation.value('--answers');
+  if (plan !== undefined)
+    return [...changes.map((text) => ({ text })), step('to create it', 'init --answers', plan, ...last)];
   if (changes.length > 0) {
     const words = [...(isFilesOnly ? servers : (hosts ?? [])), ...initOptions(situation, isFilesOnly), ...folder];
     return [
@@ -81,7 +93,7 @@ function creationSteps(situation: Situation, hosts: readonly string[] | undefine
   const folder = folderOption(situation);
   const ca = [value(...caFlags) ?? 'CERTIFICATE', value('--ca-key') ?? 'KEY'];
   const snapshot = value(...snapshotFlags) ?? 'FILE';
-  const answered = [...answeredFlags, ...(wantsStaticPods(situation) ? ['--mode'] : [])];
+  const answered = [...answeredFlags, ...keptOptions(isFilesOnly), ...(wantsStaticPods(situation) ? ['--mode'] : [])];
   const unanswered = flags.filter((flag) => !answered.includes(flag));
   return [
     ...(has(...caFlags, '--ca-key') ? [step('first import the CA', 'cert ca-import', ...ca, ...folder)] : []),
@@ -120,7 +132,7 @@ export const scheduleUpkeep: Advice = (situation) => {
   const { cluster, has } = situation;
   const isOnHosts = cluster.plan?.upkeep?.onHosts === true;
   return [
-    ...(isOnHosts ? [{ text: "a timer for backups is already among each host's units" }] : []),
+    ...(isOnHosts ? [{ text: 'the plan already has a timer for backups on each host' }] : []),
     step(isOnHosts ? 'for certificate renewal' : 'for daily backups and certificate renewal', 'upkeep --install'),
     ...(has(...scheduleFlags)
       ? [{ text: 'the plan has the interval, upkeep.backups.everyHours, but no time of day' }]

@@ -152,6 +152,13 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
     /init a b --files-only --dir NEW_FOLDER .*\n.*dataDir.*\n.*--answers .*\n.*systemctl edit quorate$/,
   ],
   ['none', 'init --hosts a --mode static-pod --no-start', /^.*init a --static-pods --files-only --dir DIR$/],
+  ['none', 'init --static-pods a b --san lb', /init a b --static-pods --yes /],
+  ['none', 'init --dry-run a --offline b --etcd 3.6.1', /init a b --files-only --dry-run .*\nthis leaves out --etcd$/],
+  [
+    'none',
+    'init --answers p.yaml --from-snapshot a.db',
+    /^.*init --answers p.yaml .*\n.*snapshot restore a.db [^\n]*$/,
+  ],
   ['none', 'init --ca-days 900', /\nset pki.caDays\n/],
   ['systemd', 'systemd --backup-timer 02:00 --backup-dir /b', /no time of day\nthe folder is upkeep.backups.folder$/],
   ['local', 'user renew bea --ttl 90d', /user renew bea --days 90 .*\n.*user grant bea notes --until 90d /],
