@@ -1,10 +1,23 @@
 // Sends one request through a member's JSON gateway, which fails in ways that etcdctl does not show.
 
+import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { fetchPage, type TlsCredentials } from '../client/pages.js';
+import { parseJson } from '../util/input.js';
 import { type DoctorFinding, doctorInfoFinding } from './finding.js';
 
 const timeoutMs = 3_000;
+
+const grpcUnavailable = z.object({ code: z.literal(14), message: z.string() });
+
+/**
+ * The gateway's own errors have many texts, depending on the version and on when the member closes the connection.
+ * So they are recognized by lacking the prefix of the member's errors.
+ */
+export function isGatewayDisconnected(body: string): boolean {
+  const error = parseJson(grpcUnavailable, body);
+  return error !== undefined && !error.message.startsWith('etcdserver:');
+}
 
 /**
  * These are notes, since most clusters have no client of the gateway.
@@ -25,8 +38,7 @@ export async function gatewayFindings(
     const hint = 'give such clients a certificate without a common name, and a user with a password';
     return [doctorInfoFinding('gateway-unusable', endpoint, what, hint)];
   }
-  // The text depends on the version, and on when the member closes the connection.
-  if (page.status !== 503 || !/connection (error|closed)|transport is closing/.test(page.body)) return [];
+  if (!isGatewayDisconnected(page.body)) return [];
   const what = "its JSON gateway can't connect to its own member";
   const hint =
     'it signs in with the server certificate, which needs the usage clientAuth, and a CA in --trusted-ca-file';
