@@ -27,14 +27,8 @@ import {
   signRequest,
 } from './certificate-advice.js';
 import { addMember, destroy, followLogs, restart, scale, start, stop, upgrade } from './member-advice.js';
-import {
-  createCluster,
-  createWithInit,
-  generateFiles,
-  keepBackups,
-  scheduleUpkeep,
-  setupFlags,
-} from './setup-advice.js';
+import { createCluster, createWithInit, generateFiles, keepBackups, scheduleUpkeep } from './setup-advice.js';
+import { wishFlags } from './setup-wishes.js';
 import { type Advice, editPlanStep, step } from './situation.js';
 
 /** Advice that is always the same. */
@@ -104,7 +98,7 @@ const listKeys: Advice = ({ operands }) => [
 const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The cluster and its members
   ['create, new, setup, install, provision', createCluster],
-  [setupFlags.map((flag) => `init ${flag}`).join(', '), createWithInit],
+  [wishFlags.map((flag) => `init ${flag}`).join(', '), createWithInit],
   ['generate, gen, render, template, systemd, unit, units, manifest, manifests, config generate', generateFiles],
   ['export systemd, export units', generateFiles],
   [

@@ -18,7 +18,7 @@ import {
   startsWith,
   subcommandsOf,
 } from './line.js';
-import { setupSwitches } from './setup-advice.js';
+import { wishSwitches } from './setup-wishes.js';
 import { readCluster, step, withFlag } from './situation.js';
 import { formatOptions, nouns } from './synonyms.js';
 import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
@@ -55,7 +55,9 @@ const switches = [
   '-y',
   '--json',
   '--dry-run',
-  ...setupSwitches,
+  '--files-only',
+  '--static-pods',
+  ...wishSwitches,
 ];
 
 const argumentsOf = ({ words, rest }: Line): readonly string[] => [

@@ -5,17 +5,8 @@ import { command, type NextStep } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { manifestFolder, membersFolder } from '../../workspace/layout.js';
-import { caFlags, planChanges, snapshotFlags, unitNotes, useDropIn, wishFlags } from './setup-wishes.js';
+import { planChanges, unitNotes, wishes, wishFlags } from './setup-wishes.js';
 import { type Advice, editPlanStep, type Situation, step, withFlag } from './situation.js';
-
-const hostFlags = ['--hosts', '--host', '--servers', '--ssh'];
-const filesOnlyFlags = ['--generate-only', '--no-start', '--no-ssh', '--no-deploy', '--offline', '--systemd'];
-
-/** Options without a value, which hosts may follow. */
-export const setupSwitches: readonly string[] = ['--files-only', '--static-pods', '--local', ...filesOnlyFlags];
-
-/** The options that `init` lacks, and that this advice answers. */
-export const setupFlags: readonly string[] = [...hostFlags, ...filesOnlyFlags, '--local', ...wishFlags];
 
 /** With --files-only, `init` installs no programs, and the hosts give the number of members. */
 const keptOptions = (isFilesOnly: boolean): readonly string[] => [
@@ -25,18 +16,9 @@ const keptOptions = (isFilesOnly: boolean): readonly string[] => [
   ...(isFilesOnly ? [] : ['--members', '--etcd', '--node']),
 ];
 
-const answeredFlags = [
-  ...setupFlags,
-  '--answers',
-  '--files-only',
-  '--static-pods',
-  '--dry-run',
-  '--yes',
-  '-y',
-  '--dir',
-];
+const answeredFlags = [...wishFlags, '--answers', '--files-only', '--static-pods', '--dry-run', '--yes', '-y', '--dir'];
 
-const typedHosts = ({ value }: Situation): readonly string[] | undefined => value(...hostFlags)?.split(',');
+const typedHosts = ({ value }: Situation): readonly string[] | undefined => value(...wishes.hosts.flags)?.split(',');
 
 const folderOption = ({ cluster }: Situation): readonly string[] =>
   cluster.mode === 'none' ? [] : ['--dir', 'NEW_FOLDER'];
@@ -91,14 +73,18 @@ function initSteps(situation: Situation, hosts: readonly string[] | undefined, i
 function creationSteps(situation: Situation, hosts: readonly string[] | undefined, isFilesOnly: boolean): NextStep[] {
   const { flags, value, has } = situation;
   const folder = folderOption(situation);
-  const ca = [value(...caFlags) ?? 'CERTIFICATE', value('--ca-key') ?? 'KEY'];
-  const snapshot = value(...snapshotFlags) ?? 'FILE';
+  const ca = [value(...wishes.ca.flags) ?? 'CERTIFICATE', value(...wishes.caKey.flags) ?? 'KEY'];
+  const snapshot = value(...wishes.snapshot.flags) ?? 'FILE';
   const answered = [...answeredFlags, ...keptOptions(isFilesOnly), ...(wantsStaticPods(situation) ? ['--mode'] : [])];
-  const unanswered = flags.filter((flag) => !answered.includes(flag));
+  // The word after an unknown option is taken for its value, but may have been a host.
+  const unanswered = flags
+    .filter((flag) => !answered.includes(flag))
+    .map((flag) => (value(flag) === undefined ? flag : `${flag} and its value`));
+  const hasCa = has(...wishes.ca.flags, ...wishes.caKey.flags);
   return [
-    ...(has(...caFlags, '--ca-key') ? [step('first import the CA', 'cert ca-import', ...ca, ...folder)] : []),
+    ...(hasCa ? [step('first import the CA', 'cert ca-import', ...ca, ...folder)] : []),
     ...initSteps(situation, hosts, isFilesOnly),
-    ...(has(...snapshotFlags) ? [step('once it runs', 'snapshot restore', snapshot, ...folder)] : []),
+    ...(has(...wishes.snapshot.flags) ? [step('once it runs', 'snapshot restore', snapshot, ...folder)] : []),
     ...unitNotes(situation, value('--engine') === 'etcd' ? 'etcd' : 'quorate'),
     ...(unanswered.length > 0 ? [{ text: `this leaves out ${unanswered.join(', ')}` }] : []),
   ];
@@ -110,19 +96,21 @@ function withTypedName(situation: Situation): Situation {
   return { ...situation, value: (...flags) => value(...flags) ?? (flags.includes('--name') ? operands[0] : undefined) };
 }
 
-const wantsFilesOnly = ({ has }: Situation): boolean => has('--files-only', ...filesOnlyFlags);
+const wantsFilesOnly = ({ has }: Situation): boolean => has('--files-only', ...wishes.filesOnly.flags);
 
 export const createCluster: Advice = (situation) =>
   creationSteps(withTypedName(situation), typedHosts(situation), wantsFilesOnly(situation));
 
 /** The arguments of `init` are hosts, unless an option names them. */
 export const createWithInit: Advice = (situation) =>
-  situation.operands.length === 0 || situation.has(...hostFlags)
+  situation.operands.length === 0 || situation.has(...wishes.hosts.flags)
     ? createCluster(situation)
     : creationSteps(situation, situation.operands, wantsFilesOnly(situation));
 
+const keepFlags = ['--keep', '--retain', '--retention'];
+
 export const keepBackups: Advice = (situation) => {
-  const keep = situation.value('--keep', '--retain', '--retention') ?? 'N';
+  const keep = situation.value(...keepFlags) ?? 'N';
   return [editPlanStep(situation, `for the number of backups, set upkeep.backups.keep to ${keep}`)];
 };
 
@@ -138,20 +126,16 @@ export const scheduleUpkeep: Advice = (situation) => {
       ? [{ text: 'the plan has the interval, upkeep.backups.everyHours, but no time of day' }]
       : []),
     ...(has('--backup-dir') ? [{ text: `the folder is upkeep.backups.${isOnHosts ? 'hostFolder' : 'folder'}` }] : []),
-    ...(has('--keep', '--retain', '--retention') ? keepBackups(situation) : []),
+    ...(has(...keepFlags) ? keepBackups(situation) : []),
   ];
 };
 
 function unitSteps(situation: Situation, plan: Plan): readonly NextStep[] {
   const { dir, value, has } = situation;
   const { service } = commonLayout(plan);
-  // Generators of units use --set for directives.
-  const setsDirective = /^[A-Z]/.test(value('--set') ?? '');
   const wished = [
     ...(has('--diff', '--check', '--dry-run') ? [step('to compare the files with the plan', 'plan --offline')] : []),
-    ...(setsDirective
-      ? [{ text: useDropIn(service) }]
-      : planChanges(situation).map((change) => editPlanStep(situation, change))),
+    ...planChanges(situation).map((change) => editPlanStep(situation, change)),
     ...unitNotes(situation, service),
   ];
   if (wished.length > 0) return wished;
@@ -166,7 +150,7 @@ export const generateFiles: Advice = (situation) => {
   const { cluster, dir, operands, has } = situation;
   if (has(...scheduleFlags) || operands.some((word) => ['timer', 'renew'].includes(word)))
     return scheduleUpkeep(situation);
-  if (cluster.mode === 'local' && has('--user', '--user-unit', '--user-units'))
+  if (cluster.mode === 'local' && has('--user', ...wishes.userUnits.flags))
     return [
       step('there are no user units; after a reboot, this prints a crontab line that starts the members', 'status'),
     ];

@@ -153,7 +153,15 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ],
   ['none', 'init --hosts a --mode static-pod --no-start', /^.*init a --static-pods --files-only --dir DIR$/],
   ['none', 'init --static-pods a b --san lb', /init a b --static-pods --yes /],
-  ['none', 'init --dry-run a --offline b --etcd 3.6.1', /init a b --files-only --dry-run .*\nthis leaves out --etcd$/],
+  [
+    'none',
+    'init --dry-run a --offline b --etcd 3.6.1',
+    /init a b --files-only --dry-run .*\nthis leaves out --etcd and its value$/,
+  ],
+  ['none', 'init --offline a --colour b', /init a --files-only .*\nthis leaves out --colour and its value$/],
+  ...['--hardened', '--user-unit', '--metrics', '--local', '--no-ssh'].map(
+    (flag) => ['none', `init ${flag} a b --files-only`, /init a b --files-only /] as const,
+  ),
   [
     'none',
     'init --answers p.yaml --from-snapshot a.db',
@@ -170,6 +178,9 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ],
   ['systemd', 'systemd generate --diff', /^.*: quorate plan --offline --dir DIR$/],
   ['systemd', 'systemd generate --set MemoryMax=4G', /^.*: systemctl edit etcd$/],
+  ['systemd', 'systemd --set CPUQuota=50% --data-dir /srv', /^add "dataDir: FOLDER" .*\n.*: systemctl edit etcd$/],
+  ['systemd', 'systemd --set LimitNOFILE=9 --set ETCD_NAME=a', /^add "settings: .*\n.*: systemctl edit etcd$/],
+  ['none', 'init a --files-only --set MemoryMax=4G', /^.*init a --files-only --dir DIR\n.*systemctl edit quorate$/],
   ['systemd', 'systemd generate --run-as svc --data-dir /srv', /"dataDir: FOLDER" .*\n.* account is always etcd$/],
   ['local', 'systemd generate --user', /^there are no user units/],
   ['local', 'systemd backup --schedule 02:00 --keep 14', /upkeep --install .*\n.*no time of day\n.*keep to 14/],
