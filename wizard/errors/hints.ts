@@ -17,6 +17,8 @@ export interface NextStep {
   readonly text?: string;
   /** The arguments of `quorate`, without `--dir`. */
   readonly command?: readonly string[];
+  /** A file that the output of `command` is redirected to. */
+  readonly outputFile?: string;
   /** A line for the shell, instead of `command`. */
   readonly shell?: string;
 }
@@ -72,8 +74,11 @@ export function completeStoreHint(hint: string): string {
   return hint.replace(/: quorate (?!.* --dir )([^,;]+)$/, (_, words: string) => `: ${program} ${words}${option}`);
 }
 
-export const commandLineOf = (step: NextStep): string | undefined =>
-  step.command ? renderCommand(step.command) : step.shell;
+export function commandLineOf({ command: words, outputFile, shell }: NextStep): string | undefined {
+  if (words === undefined) return shell;
+  const redirection = outputFile === undefined ? '' : ` >${quoteWord(outputFile)}`;
+  return renderCommand(words) + redirection;
+}
 
 const renderStep = (step: NextStep): string =>
   [step.text, commandLineOf(step)].filter((part) => part !== undefined).join(': ');

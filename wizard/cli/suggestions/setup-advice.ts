@@ -1,7 +1,7 @@
 // Advice on creating a cluster, and on its systemd units and timers.
 
 import { join } from 'node:path';
-import { command, type NextStep } from '../../errors/hints.js';
+import type { NextStep } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { manifestFolder, membersFolder } from '../../workspace/layout.js';
@@ -48,7 +48,7 @@ function initSteps(situation: Situation, hosts: readonly string[] | undefined, i
   if (changes.length > 0) {
     const words = [...(isFilesOnly ? servers : (hosts ?? [])), ...initOptions(situation, isFilesOnly), ...folder];
     return [
-      { text: `write a plan: ${command('init', ...words, '--yes', '--dry-run')} >plan.yaml` },
+      { ...step('write a plan', 'init', ...words, '--yes', '--dry-run'), outputFile: 'plan.yaml' },
       ...changes.map((text) => ({ text })),
       step('then run', 'init --answers plan.yaml', ...last),
     ];

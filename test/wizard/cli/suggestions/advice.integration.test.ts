@@ -167,7 +167,7 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
     'init --answers p.yaml --from-snapshot a.db',
     /^.*init --answers p.yaml .*\n.*snapshot restore a.db [^\n]*$/,
   ],
-  ['none', 'init --ca-days 900', /\nset pki.caDays\n/],
+  ['none', 'init --ca-days 900', /^.*: quorate init --yes --dry-run --dir DIR >plan.yaml\nset pki.caDays\n/],
   ['systemd', 'systemd --backup-timer 02:00 --backup-dir /b', /no time of day\nthe folder is upkeep.backups.folder$/],
   ['local', 'user renew bea --ttl 90d', /user renew bea --days 90 .*\n.*user grant bea notes --until 90d /],
   ['none', 'init --from-snapshot a.db', /snapshot restore a.db /],
