@@ -79,13 +79,48 @@ function checkSource(from: Member, to: Member, source: string | undefined): Memb
   ];
 }
 
+/** The hosts of a network check. */
+interface Peer {
+  readonly host: Pick<Host, 'member' | 'run' | 'inspect'>;
+  readonly facts: HostFacts;
+}
+
+const listensForPeers = (member: Member, facts: HostFacts): boolean =>
+  facts.runs && facts.runsAt?.peer === peerUrl(member) && facts.ports.has(member.peerPort);
+
+/**
+ * A refused connection shows a firewall only if one process has listened before and after it.
+ * A member that keeps exiting, as without its data, refuses connections between its starts.
+ */
+async function hasListenedThroughout({ host, facts: before }: Peer): Promise<boolean> {
+  if (!listensForPeers(host.member, before)) return false;
+  const after = await host.inspect();
+  return listensForPeers(host.member, after) && after.invocation === before.invocation;
+}
+
+/** @param line the words that `probe_peers` printed for the peer */
+async function judgeConnection(from: Member, peer: Peer, line: readonly string[] = []): Promise<MemberFinding[]> {
+  const to = peer.host.member;
+  const [, , , result, source] = line;
+  if (result === 'unresolved')
+    return [
+      {
+        member: from.name,
+        what: `it can't resolve ${peerHostOf(to)}`,
+        hint: 'add that name to DNS, or to /etc/hosts on each host',
+      },
+    ];
+  const isBlocked = result === 'blocked' || (result === 'refused' && (await hasListenedThroughout(peer)));
+  return isBlocked ? [blockedPort(from, to)] : checkSource(from, to, source);
+}
+
 /**
  * Lets hosts connect to each other's peer ports. A port on which nothing listens yet refuses the connection, which shows that no firewall
  * drops it.
  * @param hosts those that answer over SSH, and so are not down @param involved only connections from or to these members are tried
  */
 export async function checkNetwork(
-  hosts: readonly HostWithFacts[],
+  hosts: readonly Peer[],
   involved: readonly string[],
 ): Promise<readonly MemberFinding[]> {
   const found = await mapConcurrent(hosts, async ({ host }) => {
@@ -96,23 +131,10 @@ export async function checkNetwork(
     if (peers.length === 0) return [];
     const args = peers.flatMap(({ host: { member } }) => [peerHostOf(member), String(member.peerPort)]);
     const lines = (await host.run('probe_peers', args)).split('\n').map((line) => line.split(' '));
-    return peers.flatMap(({ host: { member: to }, facts }): MemberFinding[] => {
-      const [, , , result, source] = lines.find(([, address]) => address === peerHostOf(to)) ?? [];
-      if (result === 'unresolved')
-        return [
-          {
-            member: from.name,
-            what: `it can't resolve ${peerHostOf(to)}`,
-            hint: 'add that name to DNS, or to /etc/hosts on each host',
-          },
-        ];
-      const listens = facts.runs && facts.runsAt?.peer === peerUrl(to) && facts.ports.has(to.peerPort);
-      return result === 'blocked' || (result === 'refused' && listens)
-        ? [blockedPort(from, to)]
-        : checkSource(from, to, source);
-    });
+    const lineOf = ({ host: { member } }: Peer) => lines.find(([, address]) => address === peerHostOf(member));
+    return mapConcurrent(peers, (peer) => judgeConnection(from, peer, lineOf(peer)));
   });
-  return found.flat();
+  return found.flat(2);
 }
 
 /** @throws WizardError `host-unfit` if there are any */
