@@ -52,9 +52,12 @@ export function meansLostData({ text, hint, code }: ExitReason): boolean {
 export const meansDiskFailure = ({ hint, code }: ExitReason): boolean =>
   code === undefined ? hint?.includes(releasedHints.restart) === true : code === diskFailed;
 
-/** Both sides log this, so it does not show which of them has the wrong data. */
-export const mentionsOtherCluster = (log: string): boolean =>
-  /cluster ID mismatch|(belongs to|the data of) another cluster/i.test(log);
+/**
+ * Both sides log this, so it does not show which of them has the wrong data.
+ * A member that has lost its data after a restore also meets another cluster, and then says that its data is lost.
+ */
+export const suggestsForeignData = (log: string): boolean =>
+  /cluster ID mismatch|(belongs to|the data of) another cluster/i.test(log) && !/the data of \S+ is lost/.test(log);
 
 const errorStart = 'error: ';
 const hintStart = 'hint: ';

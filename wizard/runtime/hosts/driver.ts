@@ -14,7 +14,7 @@ import type {
   RolloutRequest,
   RolloutStep,
 } from '../driver.js';
-import { formatLogLines, hostRemedy, mentionsOtherCluster } from '../log-patterns.js';
+import { formatLogLines, hostRemedy, suggestsForeignData } from '../log-patterns.js';
 import { asHostError, unusableHostsError } from '../ssh/connect.js';
 import { allowTunnels } from './allow-tunnels.js';
 import { rejectConflicts } from './conflicts.js';
@@ -209,7 +209,7 @@ export class HostDriver implements RolloutDriver {
       report.say(reason === undefined ? `the log of ${name} ${log}` : `${name} exited with: ${reason.text}`);
       const remedy = reason && hostRemedy(reason);
       hint ??= remedy && `on the host of ${name}, ${remedy}; then run the same command again`;
-      if (names.length === 1 && this.#context.plan.members.length > 1 && mentionsOtherCluster(log))
+      if (names.length === 1 && this.#context.plan.members.length > 1 && suggestsForeignData(log))
         hint ??= `${name} has the data of another cluster than its peers, as after a restore on one host only; to discard it: ${command('recover --replace', name)}`;
     }
     const inspectAgain = async () =>
