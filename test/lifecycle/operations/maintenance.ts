@@ -40,9 +40,12 @@ export const maintenanceOperations = {
     async run(world) {
       const file = join(world.folder, 'before-deletion.db');
       await world.askAsRoot('honesty', ['put', '/app/undeleted', '1']);
+      const beforeSnapshot = new Set(world.written);
       await world.operator.complete(['snapshot', 'save', file, '--force']);
-      await world.askAsRoot('honesty', ['del', '--prefix', '/app/']);
+      const gone = await world.askAsRoot('honesty', ['del', '--prefix', '--prev-kv', '/app/']);
       await world.operator.complete(['snapshot', 'restore', file, '--prefix', '/app/', '--yes']);
+      // Another client writes meanwhile. What it wrote between the snapshot and the deletion can't come back.
+      for (const key of gone) if (!beforeSnapshot.has(key)) world.written.delete(key);
       const [deleted] = await world.askAsRoot('honesty', ['del', '/app/undeleted']);
       if (deleted !== '1') throw new Violation('honesty', 'snapshot restore --prefix has not restored a key');
     },
