@@ -57,14 +57,17 @@ const switches = [
   '--dry-run',
   '--files-only',
   '--static-pods',
-  ...wishSwitches,
 ];
+
+/** Other tools also accept a value after some of these switches. No host looks like such a value. */
+const isSwitchBefore = (flag: string, word: string): boolean =>
+  switches.includes(flag) || (wishSwitches.includes(flag) && !/^(:?\d+|true|false|https?:.*)$/.test(word));
 
 const argumentsOf = ({ words, rest }: Line): readonly string[] => [
   ...words,
   ...rest.filter((arg, at) => {
     const before = rest[at - 1] ?? '';
-    return !isOption(arg) && (!isOption(before) || before.includes('=') || switches.includes(before));
+    return !isOption(arg) && (!isOption(before) || before.includes('=') || isSwitchBefore(before, arg));
   }),
 ];
 

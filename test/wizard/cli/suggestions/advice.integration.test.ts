@@ -159,6 +159,9 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
     /init a b --files-only --dry-run .*\nthis leaves out --etcd and its value$/,
   ],
   ['none', 'init --offline a --colour b', /init a --files-only .*\nthis leaves out --colour and its value$/],
+  ...['--metrics 2381', '--metrics :2381', '--metrics http://a:2381', '--hardened true'].map(
+    (option) => ['none', `init a b ${option} --files-only`, /init a b --files-only /] as const,
+  ),
   ...['--hardened', '--user-unit', '--metrics', '--local', '--no-ssh'].map(
     (flag) => ['none', `init ${flag} a b --files-only`, /init a b --files-only /] as const,
   ),
