@@ -1,12 +1,12 @@
-// `npm run build [-- --types]`: builds everything in dist/. With --types, also the declarations of the library.
-// With --incremental, only changed modules are compiled before they are bundled.
-import { rmSync } from 'node:fs';
+// `npm run build [-- --types]`: builds what is missing or outdated in dist/. With --types, also the library's declarations.
+import { filesIn, runIfChanged, settingsFiles } from './changes.mjs';
 import { compileModules } from './compile.mjs';
+import { productFolders } from './folders.mjs';
+import { pruneBundle } from './prune.mjs';
 import { buildWire } from './wire.mjs';
 
-// Otherwise the tests of deleted files would still run.
-if (!process.argv.includes('--incremental')) rmSync('dist/test', { recursive: true, force: true });
 buildWire();
 await compileModules();
-await import('./bundle.mjs');
-if (process.argv.includes('--types')) await import('./declarations.mjs');
+const inputs = [...settingsFiles, ...filesIn([...productFolders, 'scripts'])];
+pruneBundle(await runIfChanged('bundle', inputs, () => import('./bundle.mjs')));
+if (process.argv.includes('--types')) await runIfChanged('declarations', inputs, () => import('./declarations.mjs'));

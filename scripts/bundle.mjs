@@ -1,7 +1,7 @@
 // Bundles the compiled modules, so that a program loads a few files instead of some four
 // hundred modules: a member, of which three start at once, needs two thirds of the CPU until it serves.
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
 import { build, transform } from 'esbuild';
 
 const outdir = resolve('dist/bundle');
@@ -123,30 +123,4 @@ for (const { path, contents, mode = 0o644 } of files) {
   renameSync(`${path}.new`, path);
 }
 
-/** @param {string} pid @param {number} inode of the file @returns {boolean} */
-function hasFileArgument(pid, inode) {
-  try {
-    return readFileSync(join('/proc', pid, 'cmdline'), 'utf8')
-      .split('\0')
-      .map((arg) => resolve('/proc', pid, 'cwd', arg))
-      .some((path) => existsSync(path) && statSync(path).ino === inode);
-  } catch {
-    // The process has just exited, or is hidden from this user.
-    return false;
-  }
-}
-
-/** Whether a program may run from here: it loads some of its files when it first needs them. Only /proc can tell that none does. */
-function isInUse() {
-  if (!existsSync('/proc/self')) return true;
-  const { ino } = statSync(bin);
-  return readdirSync('/proc').some((pid) => /^\d+$/.test(pid) && hasFileArgument(pid, ino));
-}
-
-const written = new Set(files.map(({ path }) => path));
-if (!isInUse()) {
-  for (const file of readdirSync(outdir, { recursive: true, withFileTypes: true })) {
-    const path = join(file.parentPath, file.name);
-    if (file.isFile() && !written.has(path)) rmSync(path);
-  }
-}
+export const outputs = ['dist/metafile.json', 'dist/man/quorate.1', ...files.map(({ path }) => relative('.', path))];

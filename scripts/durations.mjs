@@ -6,11 +6,18 @@ const savedFile = 'test/durations.json';
 /** Shorter files run last, in any order. */
 const minSavedSeconds = 10;
 
-/** `/src/test/pki/csr.integration.test.ts` -> `pki/csr` @param {string} path @returns {string} */
+/** `/src/test/pki/csr.integration.test.ts` -> `pki/csr.integration` @param {string} path @returns {string} */
 export const testName = (path) => path.replaceAll('\\', '/').replace(/^(.*\/)?test\/|\.test\.[jt]s$/g, '');
 
 /** @returns {Record<string, number>} seconds by name */
-export const savedDurations = () => JSON.parse(readFileSync(savedFile, 'utf8'));
+const savedDurations = () => JSON.parse(readFileSync(savedFile, 'utf8'));
+
+/** @returns {(a: string, b: string) => number} orders test files */
+export function longestFirst() {
+  const durations = savedDurations();
+  const secondsOf = (file) => durations[testName(file)] ?? 0;
+  return (a, b) => secondsOf(b) - secondsOf(a);
+}
 
 /** @returns {[name: string, seconds: number][]} the files of the last run, longest first */
 export function recordedDurations() {

@@ -1,2 +1,5 @@
+/** The top-level folders whose code users get. */
+export const productFolders = ['pki', 'cluster', 'wizard', 'templates'];
+
 /** The top-level folders with source code. */
-export const sourceFolders = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench', 'scripts'];
+export const sourceFolders = [...productFolders, 'test', 'bench', 'scripts'];

@@ -1,12 +1,12 @@
-// `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds the source, then runs the given test files, or lints and runs the unit suite.
-// CONTRIBUTING.md describes --suite=NAME[,NAME], --update, --resume and --save-durations.
+// `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds what has changed, then runs the given test files, or the unit suite.
+// CONTRIBUTING.md describes --suite=NAME[,NAME], --part=K/N, --update, --resume and --save-durations.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import { recordedDurations, recordedFile, saveDurations } from './durations.mjs';
+import { longestFirst, recordedDurations, recordedFile, saveDurations } from './durations.mjs';
 import { runFileByFile } from './file-by-file.mjs';
 import { filesOfSuites, suiteNames } from './suites.mjs';
-import { binOf, exitCodeOf, node } from './tools.mjs';
+import { binOf, exitCodeOf, node, outputOf } from './tools.mjs';
 
 /** @param {string} message @returns {never} */
 function failUsage(message) {
@@ -26,28 +26,38 @@ function sourcePath(file) {
 /** Whether a test compares with a file that it can also write. */
 const canUpdate = (file) => /QUORATE_UPDATE|support\/screens\.js/.test(readFileSync(file, 'utf8'));
 
+/** Deals the files out in turn, so that the parts take similar times. @param {string[]} files @returns {string[]} */
+function partOf(files, part = '1/1') {
+  const [, number, count] = (/^(\d+)\/(\d+)$/.exec(part) ?? []).map(Number);
+  if (!(number >= 1 && number <= count)) failUsage(`there is no part ${part}: the second of four is --part=2/4`);
+  if (number > files.length) failUsage(`part ${part} has no files`);
+  return files.toSorted(longestFirst()).filter((_, position) => position % count === number - 1);
+}
+
 const isTestFile = (arg) => !arg.startsWith('-') && /\.test\.[jt]s$/.test(arg);
 const args = process.argv.slice(2);
 const updates = args.includes('--update');
 const named = args.filter(isTestFile).map(sourcePath);
 const files = updates && named.length === 0 ? filesOfSuites(suiteNames).filter(canUpdate) : named;
-const options = args.filter((arg) => !isTestFile(arg) && !/^--(suite=.*|update|resume|save-durations)$/.test(arg));
-const suites = (args.findLast((arg) => arg.startsWith('--suite='))?.split('=')[1] ?? 'unit').split(',');
+const options = args.filter(
+  (arg) => !isTestFile(arg) && !/^--((suite|part)=.*|update|resume|save-durations)$/.test(arg),
+);
+const optionValue = (name) => args.findLast((arg) => arg.startsWith(`--${name}=`))?.split('=')[1];
+const suites = (optionValue('suite') ?? 'unit').split(',');
 for (const suite of suites)
   if (!suiteNames.includes(suite)) failUsage(`there is no suite ${suite}: use ${suiteNames.join(', ')}`);
-const selected = files.length > 0 ? files : filesOfSuites(suites);
+const selected = partOf(files.length > 0 ? files : filesOfSuites(suites), optionValue('part'));
 
-/** @param {readonly string[]} words @returns {number} the exit code */
-const ava = (words) =>
-  exitCodeOf([binOf('ava'), ...words, ...options], {
-    SUITES: suites.join(','),
-    // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
-    NODE_COMPILE_CACHE: resolve('dist/test/compile-cache'),
-    ...(updates && { QUORATE_UPDATE: '1' }),
-  });
+const ava = (...words) => [binOf('ava'), ...words, ...options];
+const environment = {
+  QUORATE_BUILT: '1',
+  // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
+  NODE_COMPILE_CACHE: resolve('dist/test/compile-cache'),
+  ...(updates && { QUORATE_UPDATE: '1' }),
+};
 
-/** Tests that boot servers take turns. @param {string} file @returns {number} the exit code */
-const runAlone = (file) => ava([file, ...(file.includes('/servers/') ? ['--serial'] : [])]);
+/** The tests of a long file take turns, because other files run beside it. */
+const runLongFile = (file) => outputOf(ava(file, '--serial'), environment);
 
 /** The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys differently. */
 function refuseLibreSsl() {
@@ -61,10 +71,11 @@ function refuseLibreSsl() {
 refuseLibreSsl();
 // The tests of the package compile a program against its types.
 const needsTypes = selected.some((file) => file.includes('/package/'));
-node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : []), ...(files.length > 0 ? ['--incremental'] : [])]);
-if (files.length === 0 && suites.includes('unit')) node(['scripts/check.mjs']);
+node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : [])]);
 rmSync(recordedFile, { force: true });
-process.exitCode = suites.includes('long') ? runFileByFile(selected, args.includes('--resume'), runAlone) : ava(files);
+process.exitCode = suites.includes('long')
+  ? await runFileByFile(selected, args.includes('--resume'), runLongFile)
+  : exitCodeOf(ava(...selected), environment);
 if (args.includes('--save-durations')) saveDurations();
 if (suites.includes('integration'))
   for (const [name, seconds] of recordedDurations().slice(0, 10))

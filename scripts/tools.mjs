@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -13,6 +14,21 @@ export function exitCodeOf(args, environment = {}) {
   const { status, error } = spawnSync(process.execPath, args, options);
   if (error !== undefined) throw error;
   return status ?? 1;
+}
+
+/**
+ * The same, but collects what it prints, so that several can run at once.
+ * @param {readonly string[]} args
+ * @param {Record<string, string>} environment
+ * @returns {Promise<{ code: number, output: string }>}
+ */
+export async function outputOf(args, environment) {
+  const options = { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...environment } };
+  const child = spawn(process.execPath, args, options);
+  const chunks = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk));
+  const [code] = await once(child, 'close');
+  return { code: code ?? 1, output: Buffer.concat(chunks).toString() };
 }
 
 /** Runs a script. If it fails, so does this process, with the same exit code. @param {readonly string[]} args @returns {void} */

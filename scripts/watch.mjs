@@ -8,7 +8,7 @@ const settleMs = 200;
 const args = process.argv.slice(2);
 
 function run() {
-  exitCodeOf(args.length > 0 ? ['scripts/test.mjs', ...args] : ['scripts/build.mjs', '--incremental']);
+  exitCodeOf(args.length > 0 ? ['scripts/test.mjs', ...args] : ['scripts/build.mjs']);
   process.stdout.write('waiting for changes\n');
 }
 

@@ -1,4 +1,4 @@
-import { cp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, cp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import test from 'ava';
 import { temporaryFolder } from '../support/folders.js';
@@ -37,11 +37,19 @@ test('npm test runs files on the current source, and resumes with those that hav
   t.is(await compiledAt(), before, 'an unchanged file keeps its output');
 
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
-  const options = { cwd: clone, env: { ...process.env, SUITES: undefined } };
+  const options = { cwd: clone, env: { ...process.env, QUORATE_BUILT: undefined } };
   const direct = await execute('npx', ['ava', 'test/wizard/cli/wrap.integration.test.ts'], options).catch(
     (error) => error,
   );
   t.regex(direct.stdout, /\d+ tests failed/);
+
+  const bundledAt = async () => (await stat(join(clone, 'dist/bundle/main.js'))).mtimeMs;
+  const bundled = await bundledAt();
+  await appendFile(join(clone, 'test/cluster/driver/turns.test.ts'), '\n');
+  const part = await npmTest(...fileByFile, '--part=2/2');
+  t.regex(part.printed, /\[1\/1\] cluster\/driver\/turns\n.*1 passed now, 0 earlier, 0 failed/s);
+  t.is(await bundledAt(), bundled, 'a changed test needs no new bundle');
+  t.is((await npmTest('--part=3/2')).code, 2);
 
   const missing = await npmTest('test/wizard/cli/warp.test.ts');
   t.is(missing.code, 2);
