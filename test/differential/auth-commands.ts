@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 import { type KeyCommand, keyCommand } from './key-commands.js';
 
 // What can be asked of users and roles, and of keys in somebody's name, as data.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 
 type ValueOf<A> = A extends fc.Arbitrary<infer Value> ? Value : never;
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 import { type KeyCommand, keyCommand } from './key-commands.js';
 
 // What can be asked of leases, as data. None is so short that it ends meanwhile. Puts of key-commands.ts attach keys to 101 and 102.

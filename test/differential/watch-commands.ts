@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 import { type KeyCommand, keyCommand } from './key-commands.js';
 
 // Watches on one stream, as data, between changes of the keys that they are on.

@@ -1,8 +1,9 @@
-import { engineNames } from '../../wizard/plan/values.js';
 import { judge } from '../support/required-tools.js';
+import { enginesOfRow } from '../support/size.js';
 import { testTopic } from './run.js';
 import { topics } from './table.js';
 
 const tools = judge('etcd', 'etcdctl', 'curl', 'openssl', 'ss');
 
-for (const engine of engineNames) for (const topic of topics) testTopic(tools, 'local', engine, topic);
+for (const [row, topic] of topics.entries())
+  for (const engine of enginesOfRow(row)) testTopic(tools, 'local', engine, topic);

@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import test from 'ava';
-import fc from 'fast-check';
 import { startOurs } from '../differential/servers.js';
+import { fc } from '../support/fast-check.js';
 import { Target } from './member.js';
 import { encodedMessage } from './messages.js';
 import { count, methods, ourFault, requestType, seed, timeoutMs } from './methods.js';

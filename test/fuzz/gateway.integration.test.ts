@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { gatewayPaths } from '../../cluster/api/http/gateway-paths.js';
 import { startOurs } from '../differential/servers.js';
+import { fc } from '../support/fast-check.js';
 import { jsonBody } from './json.js';
 import { Target } from './member.js';
 import { count, methods, ourFault, requestType, seed, timeoutMs } from './methods.js';

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import protobuf from 'protobufjs';
+import { fc } from '../support/fast-check.js';
 
 // Arbitrary JSON for a message of the gateway: its fields by either of their names, with what fits and what does not.
 

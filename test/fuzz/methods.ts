@@ -1,12 +1,10 @@
 import type protobuf from 'protobufjs';
 import { methodsOf, ownProtos } from '../cluster/wire/protos.js';
+import { sized, testSeed } from '../support/size.js';
 import type { FuzzedMethod } from './member.js';
 
-// FUZZ_MESSAGES=1000 sends more of each kind, FUZZ_SEED=2 others.
-const { FUZZ_MESSAGES = '5', FUZZ_SEED = '1' } = process.env;
-
 /** Of each method. */
-export const [count, seed] = [Number(FUZZ_MESSAGES), Number(FUZZ_SEED)];
+export const [count, seed] = [sized(5, 100), testSeed];
 
 /** What it takes to change the members, and to leave the state for good, is not left to chance here. */
 const spared = new Set(['/etcdserverpb.Auth/AuthDisable']);

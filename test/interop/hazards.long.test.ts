@@ -3,16 +3,14 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { seededRandom } from '../support/seeded-random.js';
+import { sized, testSeed } from '../support/size.js';
 import { checkCopies } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';
 
-// Real processes under load, with what can happen to machines in an order that a seed decides:
-//
-//   HAZARD_ROUNDS=20 npx ava test/interop/hazards.long.test.ts --timeout=60m
+// Real processes under load, with what can happen to machines in an order that a seed decides.
 
-const rounds = Number(process.env.HAZARD_ROUNDS ?? 1);
-const first = Number(process.env.HAZARD_SEED ?? 1);
+const rounds = sized(1, 10);
 
 async function up(t: ExecutionContext, cluster: LocalCluster): Promise<void> {
   const { code, stderr } = await cluster.quorate('up', '--detach');
@@ -67,5 +65,5 @@ async function round(t: ExecutionContext, seed: number): Promise<void> {
 
 test('members are killed, stopped and lose their disks under load: nothing that was acknowledged is lost', async (t) => {
   t.timeout(rounds * 240_000);
-  for (let seed = first; seed < first + rounds; seed += 1) await round(t, seed);
+  for (let seed = testSeed; seed < testSeed + rounds; seed += 1) await round(t, seed);
 });

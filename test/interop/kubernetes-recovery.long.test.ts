@@ -3,13 +3,13 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { engineNames } from '../../wizard/plan/values.js';
 import { stopMembers } from '../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../support/folders.js';
 import type { TestCluster } from '../support/local-cluster.js';
 import { prepared } from '../support/prepared-cluster.js';
 import { execute } from '../support/programs.js';
 import { judge } from '../support/required-tools.js';
+import { enginesOr } from '../support/size.js';
 import { startApiServer } from './api-server.js';
 
 const maps = '/api/v1/namespaces/default/configmaps';
@@ -47,7 +47,7 @@ async function startKubernetes(
   return async (...args) => (await execute('kubectl', [...connection, ...args], { timeout: 30_000 })).stdout;
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   judge('kube-apiserver', 'kubectl', 'etcd').serial(
     `the API server lists and watches the data of a lagging survivor: ${engine}`,
     async (t) => {

@@ -5,6 +5,7 @@ import test from 'ava';
 import { keysWithPrefix } from '#cluster';
 import { kitFiles } from '../../wizard/workspace/layout.js';
 import { judge } from '../support/required-tools.js';
+import { isLarge } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
@@ -88,7 +89,7 @@ judged.serial('etcdctl check datascale is content with ours', async (t) => {
   t.regex(byOurs, /^PASS/m);
 });
 
-if (process.env.QUORATE_SLOW === '1') {
+if (isLarge) {
   // It judges the disk too, and a minute of it is too long for every run.
   judged.serial('etcdctl check perf comes to its end on ours', async (t) => {
     t.timeout(300_000);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 import { SequenceArbitrary } from './generator.js';
 import { hintOf, kitsToRenew, kitsToSend } from './instructions.js';
 import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.js';

@@ -1,9 +1,9 @@
 import { createPrivateKey } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import test from 'ava';
 import { parse, stringify } from 'yaml';
 import { main, runHere } from '../support/quorate.js';
+import { isLarge } from '../support/size.js';
 import { hintOf, pendingCommand } from './instructions.js';
 import { digest, digests, execute, type Output, readTree } from './processes.js';
 import type { Site } from './site.js';
@@ -49,7 +49,7 @@ export interface RunOptions {
 
 const killHook = new URL('kill-hook.js', import.meta.url).href;
 /** Sharing a process is several times faster, but hides what a command leaves to its exit. */
-const alwaysStartsProcess = test.meta.file.includes('.long.') && process.env.LIFECYCLE_FAST !== 'yes';
+const alwaysStartsProcess = isLarge;
 const maxAttempts = 4;
 /** Members' data and logs change while no command runs. */
 const volatilePaths = /\/(data|run)$|-lock$/;

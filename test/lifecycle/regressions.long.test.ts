@@ -1,5 +1,6 @@
 import { onServers } from '../servers/servers.js';
 import { type Judge, judge } from '../support/required-tools.js';
+import { enginesOr } from '../support/size.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
@@ -26,7 +27,7 @@ replay(
   'renewing all certificates does not undo a revocation',
   'included 1: revoke ann unspecified; renew all',
 );
-for (const engine of ['included', 'etcd'])
+for (const engine of enginesOr('included'))
   replay(
     'local',
     `new keys end the certificates that the previous release left unrecorded: ${engine}`,
@@ -64,7 +65,7 @@ replay(
   'included 1 portal: request cy writer; rotate; finish',
 );
 replay('servers', 'members that restart without their data count as lost', 'included 3: restore; lose-majority m3');
-for (const engine of ['included', 'etcd'])
+for (const engine of enginesOr('etcd'))
   replay(
     'servers',
     `backups and the copy of DIR outlast a rotation: ${engine}`,
@@ -75,7 +76,7 @@ replay(
   'a user whom 0.1.0 pruned does not return with a restore',
   'included 1 released: prune-user ann; upgrade; restore',
 );
-for (const engine of ['included', 'etcd'])
+for (const engine of enginesOr('included'))
   replay(
     'local',
     `${engine}: a leaked password stays replaced after a restore`,

@@ -1,10 +1,10 @@
-// Runs written and random sequences, and reports their failures. README.md beside this file lists the variables.
-import { randomInt } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import fc, { type Arbitrary } from 'fast-check';
+import type { Arbitrary } from 'fast-check';
 import { mapConcurrent } from '../../wizard/util/concurrent.js';
+import { fc } from '../support/fast-check.js';
+import { sized, testSeed } from '../support/size.js';
 import type { Result } from './run.js';
 import type { HasSteps, StepsRun } from './steps-arbitrary.js';
 
@@ -49,7 +49,7 @@ const stepsThatRan = <Sequence extends HasSteps>({ sequence, result }: Trial<Seq
 async function runSeed<Sequence extends HasSteps>(subject: Subject<Sequence>, seed: number): Promise<Trial<Sequence>> {
   const results = new Map<Sequence, Result>();
   const arbitrary = subject.arbitrary(seed, {
-    length: Number(setting('STEPS') ?? 12),
+    length: Number(setting('STEPS') ?? sized(6, 12)),
     focus: setting('FOCUS'),
     without: setting('WITHOUT')?.split(',') ?? [],
     stepsRun: (sequence) => results.get(sequence)?.stepsRun,
@@ -125,18 +125,17 @@ export async function search<Sequence extends HasSteps>(
   subject: Subject<Sequence>,
 ): Promise<void> {
   const replays = setting('REPLAY')?.split('\n').map(subject.parse);
-  const firstSeed = Number(setting('SEED') ?? randomInt(1_000_000_000));
-  const count = replays?.length ?? Number(setting('COUNT') ?? 4);
+  const count = replays?.length ?? Number(setting('COUNT') ?? sized(2, 6));
   t.timeout(Math.min(2 ** 31 - 1, count * maxHoursPerSequence * 3_600_000));
   const trials: Trial<Sequence>[] = [];
   const runTrial = async (position: number): Promise<void> => {
     const sequence = replays?.[position];
     const trial =
       sequence === undefined
-        ? await runSeed(subject, firstSeed + position)
+        ? await runSeed(subject, testSeed + position)
         : { sequence, result: await subject.run(sequence) };
     trials.push(trial);
-    await report(subject, sequence === undefined ? `seed ${firstSeed + position}` : `replay ${position + 1}`, trial);
+    await report(subject, sequence === undefined ? `seed ${testSeed + position}` : `replay ${position + 1}`, trial);
   };
   await mapConcurrent([...Array(count).keys()], runTrial, Number(setting('JOBS') ?? 1));
   for (const line of summary(trials, subject.operationCount)) t.log(line);

@@ -1,10 +1,10 @@
 // Requests that no tool writes: signed by the key that is in them, and hostile in what they say.
 import { generateKeyPairSync, sign } from 'node:crypto';
 import test from 'ava';
-import fc from 'fast-check';
 import { type FieldFinding, PkiError, parseCertificateRequest } from '#pki';
 import { contextTag, derTags } from '../../pki/x509/der.js';
 import { publicKeyDer } from '../../pki/x509/keys.js';
+import { fc } from '../support/fast-check.js';
 import { der, derBits, derOid, derSequence } from './der-write.js';
 import { bench, now } from './setting.js';
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { DerError, derTags, readOid, readValue, readValues } from '../../pki/x509/der.js';
+import { fc } from '../support/fast-check.js';
 import { der, derOid } from './der-write.js';
 
 const octets = fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes));

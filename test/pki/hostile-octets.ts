@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 import { bench } from './setting.js';
 
 /** Octets as they come, and a certificate or a revocation list with some of them changed, cut off, or put into PEM. */

@@ -1,8 +1,8 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import test from 'ava';
-import fc from 'fast-check';
 import { classicalKeyTypes, type FieldFinding, type KeyType, type LeafRequest, type PkiError } from '#pki';
 import { newSerial } from '../../pki/ledger/serials.js';
+import { fc } from '../support/fast-check.js';
 import { judge } from '../support/required-tools.js';
 import { ask, bench, later, memberNames, now } from './setting.js';
 

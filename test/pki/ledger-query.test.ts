@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
 import { certificateStates, Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf } from '#pki';
+import { fc } from '../support/fast-check.js';
 import { bench, later, now } from './setting.js';
 
 const profiles = ['client', 'server', 'batch'];

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import fc from 'fast-check';
 import {
   certificateLintRules,
   classicalKeyTypes,
@@ -13,6 +12,7 @@ import {
   revocationReasons,
 } from '#pki';
 import { derTags } from '../../pki/x509/der.js';
+import { fc } from '../support/fast-check.js';
 import { judge } from '../support/required-tools.js';
 import { der, derOid, derSequence } from './der-write.js';
 import { specimens } from './every-profile.js';

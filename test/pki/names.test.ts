@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { checkName, type NameKind } from '#pki';
+import { fc } from '../support/fast-check.js';
 
 const accepted = test.macro<[string, NameKind, string]>({
   title: (_, text, kind, value) => `${JSON.stringify(text)} is the ${kind} name ${JSON.stringify(value)}`,

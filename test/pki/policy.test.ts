@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import test from 'ava';
-import fc from 'fast-check';
 import { leafProfiles, PkiError, profiles, resolveProfile } from '#pki';
 import { computeValidity, normalizeSubjectNames, requestFindings } from '../../pki/policy/policy.js';
+import { fc } from '../support/fast-check.js';
 import { declared } from './every-profile.js';
 import { bench, later, now } from './setting.js';
 

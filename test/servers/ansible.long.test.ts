@@ -2,13 +2,13 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServersWith('ansible-playbook').test(
     `the manual's playbook installs and updates a cluster: ${engine}`,
     async (t) => {

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { engineNames } from '../../wizard/plan/values.js';
 import { Cluster } from '../edits/cluster.js';
 import { add, set } from '../edits/edit.js';
 import { checkOneCluster, clientUrl, oldKit, quotas, request, servedCertificate } from '../edits/observe.js';
 import { applyLive, checkConverged, startCluster } from '../edits/run.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { onServersWith } from './servers.js';
 
@@ -31,7 +31,7 @@ async function writeDuring(cluster: Cluster, work: () => Promise<unknown>): Prom
   return Number(await printed);
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   tools.serial(
     `${engine}: one apply adds two members, a setting and a SAN, narrows a role, and loses no write`,
     async (t) => {

@@ -1,13 +1,13 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 const whatIsLeft =
   'ls -A /opt /usr/local/bin /etc/quorate /var/lib/quorate /var/lib/etcd /etc/systemd/system/{quorate,etcd}* 2>/dev/null || true';
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('etcd')) {
   onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
     t.timeout(600_000);
     const booted = await bootServers(t, 4);

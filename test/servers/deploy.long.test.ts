@@ -4,13 +4,13 @@ import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { main } from '../support/quorate.js';
+import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('etcd')) {
   onServers.test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
     t.timeout(900_000);
     const servers = await bootServers(t, 3);

@@ -2,12 +2,12 @@
 
 import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { eventually } from './node.js';
 import { adminOf, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, async (t) => {
     t.timeout(900_000);
     const booted = withCommandHost(t, await bootServers(t, 3));

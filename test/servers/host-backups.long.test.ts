@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, folderWithPlan, refused } from './site.js';
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServers.serial(
     `${engine}: a host's backups are listed, restored by name, and preferred to older ones`,
     async (t) => {

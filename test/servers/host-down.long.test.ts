@@ -1,5 +1,6 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
@@ -7,7 +8,7 @@ import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
 
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(1)} s`;
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('etcd'))
   onServers.serial(
     `a revocation reaches the hosts that answer, and upkeep the one that was down: ${engine}`,
     async (t) => {

@@ -1,8 +1,8 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../support/folders.js';
+import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 
@@ -19,7 +19,7 @@ esac
 exec ssh "$@"
 `;
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('etcd')) {
   const [unit, program] = [serviceName({ engine }), programOf(engine)];
 
   onServers.test(

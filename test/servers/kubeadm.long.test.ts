@@ -4,8 +4,8 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
-import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../support/folders.js';
+import { enginesOr } from '../support/size.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
 import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers } from './servers.js';
@@ -88,7 +88,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   t.not(code, 1, stdout);
 });
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
     t.timeout(1_200_000);
     const servers = await bootServers(t, 3);

@@ -2,7 +2,7 @@ import { appendFile, copyFile, cp, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
@@ -19,7 +19,7 @@ async function loseLeader(t: ExecutionContext, { quorate }: Admin, hosts: readon
   return { lost: `m${at + 1}`, lostHost: hosts[at]?.address ?? '', others: hosts.toSpliced(at, 1) };
 }
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('etcd')) {
   const unit = serviceName({ engine });
 
   onServers.serial(`${engine}: with the former leader's host off, recover finds a current backup`, async (t) => {

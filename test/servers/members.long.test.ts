@@ -7,12 +7,12 @@ import test, { type ExecutionContext } from 'ava';
 import { switchReleaseCommand, writeReleaseFile } from '../../wizard/packaging/archive.js';
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { enginesOr } from '../support/size.js';
 import { bootServers, onServers, type Server } from './servers.js';
 
 const unitOf = (engine: EngineName): string => (engine === 'etcd' ? 'etcd' : 'quorate');
@@ -66,7 +66,7 @@ const serving = servingOn(2379);
 const serialIn = (path: string): string => new X509Certificate(readFileSync(path)).serialNumber;
 const requests = fileURLToPath(new URL('requests.js', import.meta.url));
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('included')) {
   const unit = unitOf(engine);
   onServers.serial(
     `${engine} members start one after the other, reload copied certificates, and survive a power cut`,

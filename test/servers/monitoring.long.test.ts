@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '#templates';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { eventually } from '../support/wait.js';
 import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
@@ -18,7 +18,7 @@ interface Rule {
   readonly state: string;
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onServersWith('prometheus', 'prometheus-node-exporter').serial(
     `${engine}: without the administrator's machine, a default cluster has no alert and no empty panel`,
     async (t) => {

@@ -38,19 +38,34 @@ async function startHost(
   await appendFile(join(folder, 'known_hosts'), `${address} ${key}\n`);
 }
 
-/** Teardowns run in reverse order, so call this first. */
-const removeControlGroupsLater = (t: ExecutionContext): void =>
+const maxTurnSeconds = 1_200;
+
+/**
+ * All kubelets of this machine share their pods' control groups, so tests take turns, and remove them afterwards.
+ * Teardowns run in reverse order, so call this first.
+ */
+async function reserveControlGroups(t: ExecutionContext): Promise<void> {
+  const holdUntilEndOfInput = ['sh', '-c', 'echo locked; cat'];
+  const lock = spawn('flock', [
+    `--timeout=${maxTurnSeconds}`,
+    '/run/quorate-test-kubelet.lock',
+    ...holdUntilEndOfInput,
+  ]);
+  t.teardown(() => void lock.stdin.end());
+  await once(lock.stdout, 'readable');
+  if (lock.stdout.read() === null) throw new Error(`another test has run a kubelet for ${maxTurnSeconds} s`);
   t.teardown(async () => void (await execute('sh', [script, 'clean'])));
+}
 
 /** @param version of Kubernetes; without it the kubelet runs without an API server */
-export function startKubelet(t: ExecutionContext, network: Network, version = ''): Promise<void> {
-  removeControlGroupsLater(t);
+export async function startKubelet(t: ExecutionContext, network: Network, version = ''): Promise<void> {
+  await reserveControlGroups(t);
   return startHost(t, network, nodeAddress, version);
 }
 
 /** Hosts with a kubelet each, and no API server. @returns their addresses */
 export async function startKubelets(t: ExecutionContext, network: Network, count: number): Promise<readonly string[]> {
-  removeControlGroupsLater(t);
+  await reserveControlGroups(t);
   const addresses = Array.from({ length: count }, (_, at) => `10.78.0.${101 + at}`);
   for (const address of addresses) await startHost(t, network, address);
   return addresses;

@@ -5,11 +5,12 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { releasedMain } from '../support/released.js';
+import { enginesOr } from '../support/size.js';
 import { readState, writeState } from '../support/state.js';
 import { until } from '../support/wait.js';
 import { type Admin, adminAt, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
-import { clientOf, copyInstaller, copyOf, enginesOr, folderWithPlan, refused, stateOf } from './site.js';
+import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.js';
 
 // The checks of each engine share one server, and follow each other.
 

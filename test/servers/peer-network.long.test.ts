@@ -1,8 +1,8 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { engineNames } from '../../wizard/plan/values.js';
 import { execute } from '../support/programs.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
@@ -46,7 +46,7 @@ async function peerUrls(
   return ((await root('member', 'list')).match(/[\d.]+(?=:2380)/g) ?? []).sort();
 }
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('etcd')) {
   onServersWith('nft').serial(
     `${engine}: a cluster works with its peer port blocked on the client network`,
     async (t) => {

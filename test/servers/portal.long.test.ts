@@ -1,11 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onServers.serial(`deploy runs the portal beside a member, moves it, and removes it: ${engine}`, async (t) => {
     t.timeout(900_000);
     const servers = await bootServers(t, 3);
@@ -48,7 +48,7 @@ for (const engine of engineNames)
   });
 
 // Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's settings.
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServers.serial(`apply uploads the roles of groups to the portal, and no other change: ${engine}`, async (t) => {
     t.timeout(600_000);
     const booted = await bootServers(t, 1);

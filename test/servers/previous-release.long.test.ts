@@ -8,6 +8,7 @@ import { memberFiles } from '../../wizard/workspace/layout.js';
 import { keyTypesIn, keyTypesOfText } from '../support/keys.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
+import { enginesOr } from '../support/size.js';
 import { adminAt, adminOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
@@ -44,7 +45,7 @@ async function bootSite(t: ExecutionContext, engine: string) {
   return { booted, hosts, machine, dir, quorate, runTimer, onboard, putAs };
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onServers.serial(`a cluster that 0.1.0 deployed is taken over under load: ${engine}`, async (t) => {
     t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate, runTimer } = await bootSite(t, engine);
@@ -86,7 +87,7 @@ for (const engine of engineNames)
     if (hasPortal) await quorate('user renew bob');
   });
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades under load: ${engine}`, async (t) => {
     t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate: ann, runTimer, onboard, putAs } = await bootSite(t, engine);
@@ -154,7 +155,7 @@ for (const engine of engineNames)
     await bob('doctor');
   });
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onServers.serial(`0.3.0 with users upgrades under load: ${engine}`, async (t) => {
     t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);

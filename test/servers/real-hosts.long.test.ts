@@ -1,3 +1,4 @@
+import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { refused } from './site.js';
@@ -8,7 +9,7 @@ const onAll = (servers: readonly Server[], command: string) => Promise.all(serve
 const blockPort = (action: 'add' | 'del', port: number, to = 'all'): string =>
   `ip rule ${action} to ${to} ipproto tcp sport ${port} blackhole`;
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const deploy = ['deploy', '--yes', ...programOf(engine)];
 
   onServers.serial(`a blocked peer port is found first, and SSH is enough to reach the store: ${engine}`, async (t) => {

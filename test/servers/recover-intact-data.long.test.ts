@@ -2,7 +2,7 @@
 
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
+import { enginesOr } from '../support/size.js';
 import { eventually } from './node.js';
 import { adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
@@ -21,7 +21,7 @@ async function readdress(server: Server, subnet: number, sshConfig: string): Pro
   await server.boot();
 }
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('included')) {
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';
 
   onServers.serial(`hosts at new addresses keep their data, in one command: ${engine}`, async (t) => {

@@ -9,9 +9,9 @@ import { dayMs } from '#pki';
 import { Backend } from '../../cluster/store/index.js';
 import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
+import { enginesOr } from '../support/size.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
@@ -38,7 +38,7 @@ async function alterValue(engine: string, path: string): Promise<void> {
 
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   for (const removed of [[], ['m2', 'm3']])
     onServers.test(
       `two of three hosts are replaced in one command, and do no harm when they return: ${engine}, ${removed.length} successors removed`,
@@ -78,7 +78,7 @@ for (const engine of engineNames)
       },
     );
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
     t.timeout(600_000);
     const booted = await bootServers(t, 5);
@@ -168,7 +168,7 @@ async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>
   return bucket;
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServersWithS3.test(`hosts back up by themselves, and a key restores all that was lost: ${engine}`, async (t) => {
     t.timeout(900_000);
     const booted = await bootServers(t, 5);

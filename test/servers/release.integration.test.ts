@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
 import { releasedMain } from '../support/released.js';
+import { enginesOr } from '../support/size.js';
 import { adminAt, programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, copyInstaller, enginesOr, folderWithPlan, refused } from './site.js';
+import { clientOf, copyInstaller, folderWithPlan, refused } from './site.js';
 
 const missingLibrary = 'echo "libatomic.so.1: cannot open shared object file" >&2; exit 127';
 const crashesAsMember = '[ "$1" = --version ] || { echo "cannot serve" >&2; exit 1; }';

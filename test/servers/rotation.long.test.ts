@@ -1,14 +1,14 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../support/folders.js';
 import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.js';
 import { execute } from '../support/programs.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServers.test(
     `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
     async (t) => {

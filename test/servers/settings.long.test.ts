@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { enginesOr } from '../support/size.js';
 import { type Admin, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, folderWithPlan, refused } from './site.js';
@@ -10,7 +11,7 @@ async function editPlan({ dir }: Admin, from: string, to: string): Promise<void>
   await writeFile(file, (await readFile(file, 'utf8')).replace(from, to));
 }
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('included'))
   onServers.serial(`two clusters share hosts, and a setting is rolled out under load: ${engine}`, async (t) => {
     t.timeout(600_000);
     const booted = await bootServers(t, 3);

@@ -2,7 +2,6 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { type Admin, adminAt, adminIn } from './quorate.js';
@@ -83,7 +82,3 @@ export const stateOf = (server: Server): Promise<string> =>
   server.run(
     'find /etc/quorate* /etc/systemd/system -type f -exec sha256sum {} + | sort; systemctl show -p InvocationID quorate etcd',
   );
-
-/** Both engines. `npm run test:integration` has to fit into CI's time, so its longest tests use only this one. */
-export const enginesOr = (inCi: EngineName): readonly EngineName[] =>
-  process.env.SUITES?.includes('integration') ? [inCi] : engineNames;

@@ -1,8 +1,8 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engineNames } from '../../wizard/plan/values.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { temporaryFolder } from '../support/folders.js';
+import { enginesOr } from '../support/size.js';
 import { eventually, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers } from './servers.js';
@@ -53,7 +53,7 @@ async function withSlowKubectl(folder: string, work: () => Promise<unknown>): Pr
   });
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('included'))
   onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and follow DIR: ${engine}`, async (t) => {
     t.timeout(1_200_000);
     const servers = await bootServers(t, 0);

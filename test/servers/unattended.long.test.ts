@@ -4,10 +4,10 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { enginesOr } from '../support/size.js';
 import { eventually } from '../support/wait.js';
 import { bootServers, onServersWith } from './servers.js';
 import { fakeTimeVariables, shiftGoProgram, shiftServerClock } from './shifted-clock.js';
@@ -15,7 +15,7 @@ import { fakeTimeVariables, shiftGoProgram, shiftServerClock } from './shifted-c
 const stepDays = 330;
 const firstDay = 10 * stepDays;
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServersWith('faketime').serial(`${engine}: a default cluster works for nine years without DIR`, async (t) => {
     t.timeout(1_800_000);
     const { servers, admin } = await bootServers(t, 3);

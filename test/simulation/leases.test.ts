@@ -6,6 +6,7 @@ import { initialClusterId, initialMembers } from '../../cluster/members/members.
 import { type LeaseId, leaseId } from '../../cluster/numbers.js';
 import { get } from '../cluster/store/operations.js';
 import { seededRandom } from '../support/seeded-random.js';
+import { sized } from '../support/size.js';
 import { Hazards } from './hazards.js';
 import { SimulatedHost } from './host.js';
 import { Leaseholder } from './leaseholder.js';
@@ -19,7 +20,7 @@ const stormMs = 15_000;
 const calmMs = 60_000;
 /** 54 notices when what a leader has decided by its clock counts in the next one's term as well. */
 const telling: readonly number[] = [54];
-const [first = 1, last = first] = (process.env.LEASE_SEEDS ?? '1-8').split('-').map(Number);
+const [first = 1, last = first] = (process.env.LEASE_SEEDS ?? sized('1-8', '1-80')).split('-').map(Number);
 const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
 class LeaseSimulation {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import { fc } from '../support/fast-check.js';
 import type { Answer, Call, Operation } from './history.js';
 import { agree, effect, isLinearizable } from './linearizability.js';
 

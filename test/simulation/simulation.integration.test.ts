@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
+import { sized } from '../support/size.js';
 import { Simulation, type SimulationResult } from './simulation.js';
 
 // Whole members over a simulated disk, network and clock. SIMULATION_SEEDS runs others than the fixed seeds:
@@ -9,7 +10,7 @@ import { Simulation, type SimulationResult } from './simulation.js';
 //   SIMULATION_SEEDS=1-500 npm test -- test/simulation/simulation.integration.test.ts --timeout=30m
 //   SIMULATION_SEEDS=42 npm test -- test/simulation/simulation.integration.test.ts          one seed, with everything that happened
 
-const fixed = { first: 1, last: 24 };
+const fixed = { first: 1, last: sized(24, 240) };
 /** 52 detects a paused leader that serves reads without asking a quorum. 1080237 leaves 27 writes to one key unanswered. */
 const regressions: readonly number[] = [52, 1_080_237];
 /** Loses a disk of which others remember something. */

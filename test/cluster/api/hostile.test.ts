@@ -1,6 +1,5 @@
 import { Client, credentials } from '@grpc/grpc-js';
 import test from 'ava';
-import fc from 'fast-check';
 import type { Type } from 'protobufjs';
 import {
   authMethods,
@@ -9,6 +8,7 @@ import {
   kvMethods,
   maintenanceMethods,
 } from '../../../cluster/wire/services.js';
+import { fc } from '../../support/fast-check.js';
 import { messagesOf, ownProtos } from '../wire/protos.js';
 import { samplesOf } from '../wire/samples.js';
 import { startMember } from './member.js';
@@ -48,7 +48,7 @@ test('any bytes as a request get a gRPC status, and never an internal error', as
     fc.asyncProperty(fc.constantFrom(...unary), hostileBytes, async (path, bytes) => {
       t.not(await ask(path, bytes), 'internal error', `${path} ${Buffer.from(bytes).toString('hex')}`);
     }),
-    { seed: 1, numRuns: 2000 },
+    { numRuns: 2000 },
   );
   t.is(await ask(healthMethods.check.path, Buffer.of()), 'OK');
 });

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { decodeCommand, encodeCommand } from '../../../cluster/apply/command.js';
 import { authRevision, index, leaseId, memberId, revision, term } from '../../../cluster/numbers.js';
 import type { Access, Action } from '../../../cluster/operations/action.js';
+import { fc } from '../../support/fast-check.js';
 
 const bytes = fc.uint8Array({ maxLength: 40 });
 const text = fc.string({ unit: 'grapheme', maxLength: 12 });

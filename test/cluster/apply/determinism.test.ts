@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
 import { authRevision, leaseId, revision, term } from '../../../cluster/numbers.js';
 import type { Action, Caller } from '../../../cluster/operations/action.js';
+import { fc } from '../../support/fast-check.js';
 import * as op from '../auth/operations.js';
 import { annsGrants } from './grants.js';
 import { compare, put, range, remove, txn } from './kv-words.js';
@@ -106,7 +106,7 @@ test('the same entries give the same state and results, with or without a restar
       for (const outcome of straight.outcomes) seen.add(outcome);
     }),
     // Seeded, or some run would miss one of the outcomes below.
-    { numRuns: 40, seed: 1 },
+    { numRuns: 40 },
   );
   for (const kind of [
     'put',

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { type LeaseId, leaseId, noLease, revision, term } from '../../../cluster/numbers.js';
 import type { Action, LeaseAction } from '../../../cluster/operations/action.js';
 import type { Put } from '../../../cluster/operations/kv.js';
+import { fc } from '../../support/fast-check.js';
 import * as op from '../auth/operations.js';
 import { annsGrants } from './grants.js';
 import { inside, put, range, remove, txn } from './kv-words.js';

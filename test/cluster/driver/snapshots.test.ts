@@ -13,6 +13,8 @@ import { index, memberId, noMember, revision, term } from '../../../cluster/numb
 import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { seededRandom } from '../../support/seeded-random.js';
+import { testSeed } from '../../support/size.js';
 import { commandEntry, initial } from '../apply/replica.js';
 import { get, put } from '../store/operations.js';
 
@@ -47,7 +49,7 @@ async function fill(state: MemberState, entries: number, value: string): Promise
 /** A follower with five entries, to which a copy of a state of twenty has come. */
 class Follower {
   readonly dir: DataDir;
-  readonly disk = new SimulatedDisk(Math.random);
+  readonly disk = new SimulatedDisk(seededRandom(testSeed));
   state: MemberState;
   log: Log;
 
@@ -61,7 +63,7 @@ class Follower {
     await ahead.copyTo(join(dir.snapshots, 'arrived.db'));
     await ahead.close();
 
-    const disk = new SimulatedDisk(Math.random);
+    const disk = new SimulatedDisk(seededRandom(testSeed));
     const state = await openState(dir);
     await fill(state, 5, 'old');
     const log = await Log.create(disk, logFolder, Uint8Array.of(1), { index: index(0), term: term(0), membership });

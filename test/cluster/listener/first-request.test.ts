@@ -3,11 +3,11 @@ import { connect as connectHttp2, createServer as createHttp2Server } from 'node
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
 import { parseAddress } from '../../../cluster/address.js';
 import { Listener } from '../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
+import { fc } from '../../support/fast-check.js';
 import { execute } from '../../support/programs.js';
 import { frame, preface, rawConnection } from '../../support/raw-http2.js';
 import { judge } from '../../support/required-tools.js';

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import {
   containsInterval,
   containsKey,
@@ -8,6 +7,7 @@ import {
   subtractIntervals,
   union,
 } from '../../../cluster/operations/intervals.js';
+import { fc } from '../../support/fast-check.js';
 import { keys } from '../auth/operations.js';
 
 type Words = readonly [key: string, end?: string];

@@ -1,9 +1,9 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.js';
 import type { Message } from '../../../cluster/raft/types.js';
+import { fc } from '../../support/fast-check.js';
 
 const from = memberId(0xfedc_ba98_7654_3210n);
 const to = memberId(2n);

@@ -1,7 +1,8 @@
 import test from 'ava';
+import { sized, testSeed } from '../../support/size.js';
 import { Chaos } from './chaos.js';
 
-const seeds = Array.from({ length: Number(process.env.QUORATE_SEEDS ?? 20) }, (_, at) => at + 1);
+const seeds = Array.from({ length: sized(20, 200) }, (_, at) => testSeed + at);
 const steps = 8000;
 
 const survives = test.macro({

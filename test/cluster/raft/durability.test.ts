@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { index, term } from '../../../cluster/numbers.js';
 import { DurableIndexTracker } from '../../../cluster/raft/raft-log.js';
+import { fc } from '../../support/fast-check.js';
 
 const reached = (durability: DurableIndexTracker) => Number(durability.index);
 

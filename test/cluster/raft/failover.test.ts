@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { memberId } from '../../../cluster/numbers.js';
+import { fc } from '../../support/fast-check.js';
 import { seededRandom } from '../../support/seeded-random.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { memberId } from '../../../cluster/numbers.js';
 import { Quorum } from '../../../cluster/raft/quorum.js';
+import { fc } from '../../support/fast-check.js';
 
 const ids = (...numbers: number[]) => numbers.map((id) => memberId(BigInt(id)));
 const quorum = (voters: number[], outgoing: number[] = []) =>

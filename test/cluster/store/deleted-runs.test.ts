@@ -1,7 +1,7 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { index, revision } from '../../../cluster/numbers.js';
 import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
+import { fc } from '../../support/fast-check.js';
 import { freshStore } from './folder.js';
 import { del, get, put, txn } from './operations.js';
 import { countRowsRead } from './row-counter.js';
@@ -70,5 +70,5 @@ for (const prefixBytes of [1, 959, 3000])
         change(() => kv.compactStep(10));
       }
     });
-    await fc.assert(property, { numRuns: prefixBytes === 1 ? 25 : 4, seed: 1 });
+    await fc.assert(property, { numRuns: prefixBytes === 1 ? 25 : 4 });
   });

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import test from 'ava';
-import fc from 'fast-check';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
 import type { RangeOptions, Table } from '../../../cluster/tables.js';
+import { fc } from '../../support/fast-check.js';
 import { memoryTables } from '../auth/memory-tables.js';
 import { freshFolder } from './folder.js';
 
@@ -29,7 +29,7 @@ test('runs of writes in all layers read as one table, and keep its checksum', as
   const table = backend.table('rows');
   const model = memoryTables()('rows');
   let committed = Promise.resolve();
-  for (const [n, { first, length, deletes, commit, range }] of fc.sample(step, { numRuns: 500, seed: 1 }).entries()) {
+  for (const [n, { first, length, deletes, commit, range }] of fc.sample(step, { numRuns: 500 }).entries()) {
     const keys = Array.from({ length }, (_, offset) => keyAt(first + offset));
     const write = (to: Table, key: Buffer): void => (deletes ? to.delete(key) : to.put(key, Buffer.from(`${n}`)));
     for (const key of keys) {

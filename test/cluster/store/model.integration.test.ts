@@ -2,11 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import fc from 'fast-check';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index, revision } from '../../../cluster/numbers.js';
 import type { Compare, KeyRange, Operation, Range } from '../../../cluster/operations/kv.js';
 import { Backend, checkOverlaps, Kv } from '../../../cluster/store/index.js';
+import { fc } from '../../support/fast-check.js';
 import { Model, Refused } from './model.js';
 import { bytes, del, get, put, txn } from './operations.js';
 

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { leaseId, noLease, revision } from '../../../cluster/numbers.js';
 import {
   type ChangeId,
@@ -12,6 +11,7 @@ import {
   type RevisionRecord,
   valueOfRecord,
 } from '../../../cluster/store/keys/records.js';
+import { fc } from '../../support/fast-check.js';
 
 const number = fc.oneof(fc.nat({ max: 300 }), fc.nat(), fc.maxSafeNat());
 const changeId: fc.Arbitrary<ChangeId> = fc.record({ main: number.map(revision), sub: fc.nat() });

@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { createWatchAuthorizer } from '../../../cluster/apply/permissions.js';
 import { Auth } from '../../../cluster/auth/auth.js';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
@@ -9,6 +8,7 @@ import { revision } from '../../../cluster/numbers.js';
 import type { AuthOperation } from '../../../cluster/operations/action.js';
 import { Kv } from '../../../cluster/store/index.js';
 import { WatchHub } from '../../../cluster/watch/index.js';
+import { fc } from '../../support/fast-check.js';
 import { memoryTables } from '../auth/memory-tables.js';
 import * as op from '../auth/operations.js';
 import { ann } from '../auth/situations.js';

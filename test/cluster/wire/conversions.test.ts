@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { leaseId, revision } from '../../../cluster/numbers.js';
 import type { Compare, KeyValue, Operation, OperationResult, Txn } from '../../../cluster/operations/kv.js';
@@ -7,6 +6,7 @@ import { permissionMessage, permissionOf } from '../../../cluster/wire/fields.js
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
 import { txnFromProto, txnToProto } from '../../../cluster/wire/requests.js';
 import { txnResponse, txnResultOf } from '../../../cluster/wire/responses.js';
+import { fc } from '../../support/fast-check.js';
 
 const bytes = fc.uint8Array({ maxLength: 8 }).map((value) => Buffer.from(value));
 const end = fc.option(fc.uint8Array({ minLength: 1, maxLength: 8 }), { nil: undefined });
@@ -76,7 +76,7 @@ test('any transaction is decoded as it was encoded', (t) => {
       const wire = etcdserverpb.TxnRequest.encode(txnToProto(given)).finish();
       t.deepEqual(txnFromProto(etcdserverpb.TxnRequest.decode(wire)), given);
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

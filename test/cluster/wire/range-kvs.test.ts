@@ -1,9 +1,9 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { leaseId, revision } from '../../../cluster/numbers.js';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
 import { encodeRangeKvs } from '../../../cluster/wire/range-kvs.js';
 import { keyValueMessage } from '../../../cluster/wire/responses.js';
+import { fc } from '../../support/fast-check.js';
 
 const edge = fc.constantFrom(0, 1, 127, 128, 16_383, 16_384);
 const number = fc.oneof(edge, fc.maxSafeNat());
@@ -17,7 +17,7 @@ const keyValue = fc.record({
 });
 
 test('the keys of a range are encoded as protobufjs encodes them', (t) => {
-  for (const kvs of fc.sample(fc.array(keyValue), { numRuns: 300, seed: 1 })) {
+  for (const kvs of fc.sample(fc.array(keyValue), { numRuns: 300 })) {
     const expected = etcdserverpb.RangeResponse.encode({ kvs: kvs.map(keyValueMessage) }).finish();
     t.true(encodeRangeKvs(kvs).equals(expected));
   }

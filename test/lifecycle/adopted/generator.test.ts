@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import { fc } from '../../support/fast-check.js';
 import { AdoptedArbitrary } from './generator.js';
 import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
 import { possibleSetups, type Setup, wordsOf } from './setup.js';

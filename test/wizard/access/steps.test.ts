@@ -1,5 +1,4 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { desiredAccess as decide } from '../../../wizard/access/desired/desired.js';
 import { declarationOnly } from '../../../wizard/access/desired/facts.js';
 import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from '../../../wizard/access/steps.js';
@@ -10,6 +9,7 @@ import {
   type Permission,
   unionPermissions,
 } from '../../../wizard/client/permissions.js';
+import { fc } from '../../support/fast-check.js';
 
 const keys = ['a', 'b', 'c', 'd'];
 const kind = fc.constantFrom('read', 'write', 'readwrite' as const);

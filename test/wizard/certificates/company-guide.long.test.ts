@@ -2,12 +2,13 @@ import { CompanyPki } from '../../support/company-pki.js';
 import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOfRow, enginesOr } from '../../support/size.js';
 import { rotateBetweenChains } from './company-chain.js';
 import { followCompanyGuide } from './company-guide.js';
 
 const { serial } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('etcd'))
   serial(`the guide to a company's CA works on three members without a failed request: ${engine}`, (t) =>
     followCompanyGuide(t, { engine, count: 3 }),
   );
@@ -33,8 +34,8 @@ serial('three members start with four levels of CAs, and rotate to three', (t) =
   rotateBetweenChains(t, { count: 3, levels: 4, nextLevels: 3 }),
 );
 
-for (const engine of ['included', 'etcd'] as const)
-  for (const levels of [2, 3, 4]) {
+for (const levels of [2, 3, 4])
+  for (const engine of enginesOfRow(levels)) {
     serial(`the guide's commands work with ${levels} levels of CAs: ${engine}`, (t) =>
       followCompanyGuide(t, { engine }, levels),
     );

@@ -1,10 +1,10 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { withRole, withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { User } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';
 import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
+import { fc } from '../../support/fast-check.js';
 import { samplePlan } from '../../support/plans.js';
 
 const head = `version: 1 # the first

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { checkConfusableName, confusableSkeleton } from '../../../wizard/plan/look-alikes.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import { userNameRule } from '../../../wizard/plan/rules.js';
+import { fc } from '../../support/fast-check.js';
 
 for (const name of [
   'app',

@@ -1,9 +1,9 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { leafProfiles, profileProblems, resolveProfile } from '#pki';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { printPlan } from '../../../wizard/plan/print.js';
 import { findProfile } from '../../../wizard/plan/profiles.js';
+import { fc } from '../../support/fast-check.js';
 
 const planWith = (profile: object) => ({
   version: 1,

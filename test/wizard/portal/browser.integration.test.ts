@@ -12,6 +12,7 @@ import { main } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { shared } from '../../support/shared-fixture.js';
 import { shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { answer, openPane } from '../../support/tmux.js';
 import { done, fileOf, pageKitFolder, runPageLines, saveDownload, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
@@ -39,7 +40,7 @@ async function download(page: Page, portal: TestPortal): Promise<string> {
   return (await page.locator('[data-lines=sh]').textContent()) ?? '';
 }
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   judge('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: from the link to the first put in a browser, by keyboard alone, with the lines of the page`,
     async (t) => {

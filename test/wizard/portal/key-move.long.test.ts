@@ -9,6 +9,7 @@ import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts } from './key-move.js';
 import { done, fails, fileOf, isRejected, joined, jsonOf, type Kit, renews, signedIn, writes } from './kits.js';
@@ -59,7 +60,7 @@ for (const [from, to, curve] of [
     }
   });
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('etcd'))
   tools.serial(`${engine}: users of single sign-on and revoked devices outlast a move`, async (t) => {
     t.timeout(400_000);
     const { directory, signIn } = await runningProvider(t, false);

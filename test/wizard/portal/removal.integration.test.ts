@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
 import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
 import { done, isRejected, joined, renews, snapshotOf, statusOf, writes } from './kits.js';
@@ -15,7 +16,7 @@ const deleteLine = (cluster: TestCluster, name: string): void =>
     return next;
   });
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   serial(`${engine}: a restore brings no removed user back, and loses no user who joined later`, async (t) => {

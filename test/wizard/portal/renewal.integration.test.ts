@@ -9,6 +9,7 @@ import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
 import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, writes } from './kits.js';
@@ -28,7 +29,7 @@ function useOldScript({ folder, name }: Kit, url: string): void {
   );
 }
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {

@@ -15,6 +15,7 @@ import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { portalHere } from './here.js';
@@ -152,7 +153,7 @@ judge(...tools, 'pwsh').test(
   },
 );
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('etcd'))
   judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: devices, links and grants end one by one, also after a restore`,
     async (t) => {

@@ -9,13 +9,14 @@ import { main } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { enginesOfRow } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
-for (const release of ['0.2.0', '0.3.0'] as const)
-  for (const engine of ['included', 'etcd'] as const)
+for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries())
+  for (const engine of enginesOfRow(row))
     judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
       `${engine}: users of ${release} keep their access and their history`,
       async (t) => {

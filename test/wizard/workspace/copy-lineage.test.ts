@@ -1,6 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import fc from 'fast-check';
 import {
   ancestorsAfter,
   type CopyLineage,
@@ -10,6 +9,7 @@ import {
   latestCopies,
 } from '../../../wizard/operations/sharing/copy-lineage.js';
 import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/workspace/dir-copy.js';
+import { fc } from '../../support/fast-check.js';
 
 const childOf = (parent: CopyLineage, digest: string) => ({
   sequence: parent.sequence + 1,

@@ -1,6 +1,6 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { RangeBudget } from '../../../../cluster/api/flow/range-budget.js';
+import { fc } from '../../../support/fast-check.js';
 import { recordingLogger } from '../../../support/recording-logger.js';
 import { until } from '../../../support/wait.js';
 import { heldAnswers, readerOf } from './readers.js';

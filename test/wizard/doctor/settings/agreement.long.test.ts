@@ -1,6 +1,6 @@
-import { randomInt } from 'node:crypto';
+import { sized, testSeed } from '../../../support/size.js';
 import { compareWithEtcd, withEtcd } from './agreement.js';
 
-withEtcd.test('doctor agrees with etcd on 200 new configurations', (t) =>
-  compareWithEtcd(t, 200, Number(process.env.SEED ?? randomInt(2 ** 31))),
+withEtcd.test('doctor agrees with etcd on more configurations', (t) =>
+  compareWithEtcd(t, sized(54, 200), testSeed + 1),
 );

@@ -1,9 +1,9 @@
 // Generates configurations of one member, with and without mistakes, in each format that `doctor` reads.
 
 import { basename, dirname } from 'node:path';
-import fc from 'fast-check';
 import { stringify } from 'yaml';
 import { quoteShellIfNeeded } from '#templates';
+import { fc } from '../../../support/fast-check.js';
 import type { Files } from './examine.js';
 
 type Values = Readonly<Record<string, string>>;

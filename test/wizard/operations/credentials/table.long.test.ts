@@ -1,4 +1,5 @@
 import { judge } from '../../../support/required-tools.js';
+import { enginesOfRow } from '../../../support/size.js';
 import { portalHere } from '../../portal/here.js';
 import { done } from '../../portal/kits.js';
 import { runningProvider } from '../../portal/provider.js';
@@ -7,8 +8,8 @@ import { TestClients } from './clients.js';
 import { jobUser, type Setting } from './holders.js';
 import { checkCell, type HolderKind, rows } from './table.js';
 
-for (const engine of ['included', 'etcd'] as const)
-  for (const title of Object.keys(rows) as (keyof typeof rows)[])
+for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries())
+  for (const engine of enginesOfRow(row))
     judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
       `${engine}: after ${title}, only what it names works`,
       async (t) => {

@@ -10,6 +10,7 @@ import { freePorts } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
+import { enginesOr } from '../../../support/size.js';
 
 const storedValue = async ({ at }: TestCluster, key: string): Promise<string> =>
   (await inKit(at('users/root'), 'root', `etcdctl get --command-timeout=30s --print-value-only ${key}`)).stdout.trim();
@@ -35,7 +36,7 @@ const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
   stage,
 });
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {

@@ -9,8 +9,9 @@ import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
+import { enginesOr } from '../../../support/size.js';
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const check = (engine === 'etcd' ? judge('etcd') : judge()).test;
 
   check(`a full store is reported, and recover makes it accept writes again: ${engine}`, async (t) => {

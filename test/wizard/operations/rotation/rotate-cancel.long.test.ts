@@ -4,13 +4,14 @@ import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.js'
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
+import { enginesOr } from '../../../support/size.js';
 import { runningPortal } from '../../portal/portal.js';
 
 const { serial: test } = judge('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
 const cancel = [...rotateCa, '--cancel', '--yes'];
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('etcd'))
   test(`a cancelled CA under the same root is rejected, and revocations stay: ${engine}`, async (t) => {
     const cluster = await plannedCluster(t, { engine });
     const pki = new CompanyPki(cluster.at('..'));

@@ -16,6 +16,7 @@ import { freePorts } from '../../../support/ports.js';
 import { main, quorate } from '../../../support/quorate.js';
 import { releasedMain } from '../../../support/released.js';
 import { judge } from '../../../support/required-tools.js';
+import { enginesOr } from '../../../support/size.js';
 import { openPane } from '../../../support/tmux.js';
 import { eventually } from '../../../support/wait.js';
 
@@ -35,7 +36,7 @@ async function withRelease({ dir }: TestCluster): Promise<Pick<TestCluster, 'run
   return { run: (args) => quorate([...args, '--dir', dir], '', {}, program) };
 }
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   tools.serial(`old kits work until --finish, and new kits work throughout: ${engine}`, async (t) => {
     t.timeout(240_000);
     const cluster = await appliedCluster(t, { engine });

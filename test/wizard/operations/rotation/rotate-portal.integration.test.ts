@@ -3,6 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { canWrite, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
+import { enginesOr } from '../../../support/size.js';
 import { runningPortal, type TestPortal } from '../../portal/portal.js';
 
 const tools = judge('etcd', 'etcdctl');
@@ -19,7 +20,7 @@ async function enrol(t: ExecutionContext, portal: TestPortal, name: string, fold
 const lockedOut = ({ stdout }: { readonly stdout: string }): string[] =>
   JSON.parse(stdout).lockedOut.map(({ name }: { readonly name: string }) => name);
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('etcd'))
   tools.serial(`an invited user who renews keeps access, and --finish names one who has not: ${engine}`, async (t) => {
     const portal = await runningPortal(t, { engine });
     const { cluster, home } = portal;

@@ -1,8 +1,8 @@
 import test from 'ava';
-import fc from 'fast-check';
 import { type BackupStamp, nextBackupStamp } from '../../../../wizard/client/backup-stamp.js';
 import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.js';
 import type { PastRestore } from '../../../../wizard/workspace/restore-history.js';
+import { fc } from '../../../support/fast-check.js';
 
 const now = new Date(1000);
 const stamp = (clusterId: string, since: number, at: number): BackupStamp => ({ clusterId, since, at });

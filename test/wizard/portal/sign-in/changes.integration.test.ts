@@ -7,6 +7,7 @@ import { rootClient } from '../../../support/local-cluster.js';
 import { startProgram } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
+import { enginesOr } from '../../../support/size.js';
 import { eventually } from '../../../support/wait.js';
 import {
   done,
@@ -23,7 +24,7 @@ import {
 import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {

@@ -12,6 +12,7 @@ import { main, quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { inKit } from '../../../support/shell.js';
+import { enginesOr } from '../../../support/size.js';
 import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 import { consentToRenewals, signInAs, signInAtPortal } from './pages.js';
@@ -34,7 +35,7 @@ async function withProvider(t: ExecutionContext, engine: 'included' | 'etcd') {
 
 const portals = { included: shared((t) => withProvider(t, 'included')), etcd: shared((t) => withProvider(t, 'etcd')) };
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const programs = ['chromium', 'openssl', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])];
 
   judge(...programs).serial(
