@@ -21,7 +21,6 @@ const firstPlan = (site: Site, engine: EngineName): object => ({
   version: 1,
   cluster: { name: 'demo', engine, ...site.clusterFields },
   members: [0, 1, 2].map((host) => ({ name: `m${host + 1}`, ...site.memberFields(host) })),
-  pki: { keyType: 'ecdsa-p256' },
   access: {
     roles: [{ name: 'writer', permissions: [{ access: 'readwrite', prefix: '/app/' }] }],
     users: [{ name: 'app', roles: ['writer'] }],

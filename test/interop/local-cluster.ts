@@ -46,10 +46,7 @@ async function localPlan(engine: EngineName, count: number): Promise<Plan> {
     clientPort: ports[2 * place],
     peerPort: ports[2 * place + 1],
   }));
-  return parsePlan(
-    { version: 1, cluster: { name: 'judged', engine }, members, pki: { keyType: 'ecdsa-p256' }, access },
-    'a test',
-  ).plan;
+  return parsePlan({ version: 1, cluster: { name: 'judged', engine }, members, access }, 'a test').plan;
 }
 
 /** Takes the cluster down when its stdin ends: when the test says so, and also when the test's process is killed. */

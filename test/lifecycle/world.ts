@@ -98,7 +98,6 @@ export class World {
       version: 1,
       cluster: { name: 'demo', engine, ...site.clusterFields },
       members: Object.entries(model.members).map(([name, host]) => ({ name, ...site.memberFields(host) })),
-      pki: { keyType: 'ecdsa-p256' },
       access: {
         roles: [role('writer', 'readwrite'), role('reader', 'read'), role('editor', model.editorAccess)],
         users: planned.map(([name, user]) => ({ name, roles: [user.role] })),

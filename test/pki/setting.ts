@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type Authority, createAuthority, type Issued, type IssueRequest, type KeyType } from '#pki';
+import { defaultKeyType } from '../../pki/x509/keys.js';
 import { execute } from '../support/programs.js';
 
 export const now = new Date('2030-06-15T12:00:00Z');
@@ -38,7 +39,7 @@ export interface Bench {
 export const memberNames = ['localhost', '127.0.0.1', '::1', 'm1.example', '10.0.0.1'];
 
 /** An authority in a folder of its own, and what it issues beside it. `at` is when it was made and is used. */
-export async function bench(t: ExecutionContext, keyType: KeyType = 'ecdsa-p256', at: Date = now): Promise<Bench> {
+export async function bench(t: ExecutionContext, keyType: KeyType = defaultKeyType, at: Date = now): Promise<Bench> {
   const folder = await freshFolder(t);
   const path = (name: string): string => join(folder, name);
   const authority = await createAuthority({ folder: path('pki'), commonName: 'Test CA', keyType, days: 3650, now: at });

@@ -198,7 +198,7 @@ for (const engine of engineNames)
     const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     const planFile = join(dir, 'quorate.yaml');
-    const plan = `${(await readFile(planFile, 'utf8')).replace(/^pki: .*\n/m, '')}upkeep: { onHosts: true }\n`;
+    const plan = `${await readFile(planFile, 'utf8')}upkeep: { onHosts: true }\n`;
     await writeFile(planFile, `${plan}portal: { host: ${h1.address}, member: m1 }\n`);
     await install(t, booted, machine, await releasedMain('0.4.0'));
     await quorate(engine === 'etcd' ? 'deploy --yes --etcd etcd' : 'deploy --yes');

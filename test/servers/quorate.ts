@@ -64,7 +64,6 @@ export async function adminOf(t: ExecutionContext, booted: Servers<3>, engine: s
 cluster: { name: demo, engine: ${engine}, run: systemd, ssh: { config: ${sshConfig}, user: admin } }
 members:
 ${servers.map(({ address }, at) => `  - { name: m${at + 1}, host: ${address} }`).join('\n')}
-pki: { keyType: ecdsa-p256 }
 access:
   roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
   users: [{ name: app, roles: [writer] }]

@@ -25,7 +25,6 @@ export async function folderWithPlan(t: ExecutionContext, network: Network, opti
 cluster: { name: ${name}, engine: ${engine}, run: ${run}, ssh: { config: ${network.sshConfig} } }
 members:
 ${network.servers.map(({ address }, at) => `  - { name: m${at + 1}, host: ${address}${ports} }`).join('\n')}
-pki: { keyType: ecdsa-p256 }
 access:
   roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
   users:

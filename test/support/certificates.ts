@@ -21,7 +21,7 @@ export interface TestAuthority {
 export async function testAuthority(t: ExecutionContext): Promise<TestAuthority> {
   const now = new Date();
   const folder = join(temporaryFolder(t), 'pki');
-  const authority = await createAuthority({ folder, commonName: 'test ca', keyType: 'ecdsa-p256', days: 2, now });
+  const authority = await createAuthority({ folder, commonName: 'test ca', days: 2, now });
   const ca = authority.certificate.pem;
   return {
     ca,
@@ -36,7 +36,7 @@ async function issued(
   commonName: string,
   names: readonly string[],
 ): Promise<TlsFiles> {
-  const request = { profile, commonName, names, days: 1, keyType: 'ecdsa-p256', now: new Date() } as const;
+  const request = { profile, commonName, names, days: 1, now: new Date() } as const;
   const { chainPem, keyPem } = await authority.issue(request);
   return { ca: authority.certificate.pem, cert: chainPem, key: keyPem };
 }

@@ -46,7 +46,7 @@ export interface ClusterOptions {
   readonly dir?: string;
   /** When everything is made. */
   readonly now?: Date;
-  /** Of the CA that `appliedCluster` creates. By default P-256, with which tests run fastest. */
+  /** Of the CA that `appliedCluster` creates. */
   readonly keyType?: KeyType;
 }
 
@@ -115,7 +115,7 @@ export async function plannedCluster(
 /** The same with everything that follows from the plan, which names no key type and so keeps that of the CA. */
 export async function appliedCluster(t: ExecutionContext, options: ClusterOptions = {}): Promise<TestCluster> {
   const cluster = await plannedCluster(t, options);
-  const { now = new Date(), keyType = 'ecdsa-p256' } = options;
+  const { now = new Date(), keyType } = options;
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml', keyType);
   const { signal } = new AbortController();
   await applyArtifacts({ plan, dir: cluster.dir, now: () => now, signal, say: () => {}, progress: () => {} });

@@ -54,14 +54,14 @@ const nextAuthority: Round = {
       check: permits(['c.example', 'd.example']),
     },
     {
-      edits: [set('pki.keyType', 'ecdsa-p384')],
+      edits: [set('pki.keyType', 'ecdsa-p256')],
       outcome: 'left to the user',
       says: /pki\.keyType.*rotate-ca/s,
       async check(cluster) {
         const served = await cluster.atEveryMember((member) => servedCertificate(cluster, member, 'clientPort'));
         const own = new X509Certificate(await readFile(oldKit(cluster, 'app').certificate));
         for (const each of [...served, ...(await servedIssuers(cluster)), own])
-          assert.equal(keyTypeOf(each), 'secp384r1');
+          assert.equal(keyTypeOf(each), 'prime256v1');
       },
     },
     {
