@@ -1,10 +1,8 @@
-import { onServers } from '../servers/servers.js';
 import { judge } from '../support/required-tools.js';
 import { testSequence } from './replay.js';
 import { writtenSequences } from './written.js';
 
-const { included, etcd, servers } = writtenSequences;
+const { included, etcd } = writtenSequences;
 
-for (const sequence of [...included.slice(1), ...etcd.slice(1)])
+for (const sequence of [...included, ...etcd])
   testSequence(judge('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);
-for (const sequence of servers.slice(1)) testSequence(onServers, 'servers', sequence);

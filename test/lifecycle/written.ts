@@ -1,11 +1,21 @@
-// CI runs the first sequence of each list, and written.long.test.ts the others.
-// generator.test.ts checks that they contain every local operation.
-
 export interface WrittenSequence {
   readonly title: string;
   readonly text: string;
 }
 
+/** Those that CI runs. */
+export const quickSequences: Readonly<Record<'included' | 'etcd', WrittenSequence>> = {
+  included: {
+    title: 'a user of the portal stays removed after a restore',
+    text: 'included 1 portal: request cy writer; remove-user bob kill@4; restore',
+  },
+  etcd: {
+    title: 'a user who was removed while a member was down stays so when only that member survives',
+    text: 'etcd 3: stop-host m3; remove-user ann kill@6; lose-majority m3',
+  },
+};
+
+/** generator.test.ts checks that these contain every local operation. */
 export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', readonly WrittenSequence[]>> = {
   included: [
     {

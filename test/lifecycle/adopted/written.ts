@@ -14,6 +14,10 @@ export const quickSequences: readonly WrittenSequence[] = [
     title: 'a cluster with passwords and without client certificates gets kits with passwords',
     text: 'adopted 1 certificates=ignored auth=password key=missing client=http: adopt; add ann; ca-import; add ann; grant app; revoke-cert ann compromised; remove ann',
   },
+];
+
+/** Together with the quick ones, their clusters have every possible pair of choices. */
+export const longSequences: readonly WrittenSequence[] = [
   {
     title: 'with separate CAs, only that of the clients is imported, and a member that is down is not verified',
     text: 'adopted 3 auth=certificate ca=separate: adopt; ca-import server; ca-import; down 0; add ann; revoke-cert existing',
@@ -22,10 +26,6 @@ export const quickSequences: readonly WrittenSequence[] = [
     title: 'bootstrap warns an HTTP client, and a CRL that is always current confirms a revocation',
     text: 'adopted 1 client=http: adopt; add app; read-crl link; bootstrap; revoke-cert app',
   },
-];
-
-/** Together with the quick ones, their clusters have every possible pair of choices. */
-export const longSequences: readonly WrittenSequence[] = [
   {
     title: 'a bootstrap that is killed leaves auth off on an etcd that asks for no certificates',
     text: 'adopted 1 certificates=ignored crl=own ca=separate client=http: adopt; ca-import; add ann; bootstrap kill@14; revoke-cert ann; remove ann; add ann; read-crl',

@@ -2,4 +2,4 @@ import { onServers } from '../servers/servers.js';
 import { testSequence } from './replay.js';
 import { writtenSequences } from './written.js';
 
-for (const sequence of writtenSequences.servers.slice(0, 1)) testSequence(onServers, 'servers', sequence);
+for (const sequence of writtenSequences.servers) testSequence(onServers, 'servers', sequence);

@@ -1,6 +1,6 @@
 import { judge } from '../support/required-tools.js';
 import { testSequence } from './replay.js';
-import { writtenSequences } from './written.js';
+import { quickSequences } from './written.js';
 
-for (const sequence of writtenSequences.etcd.slice(0, 1))
+for (const sequence of Object.values(quickSequences))
   testSequence(judge('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);

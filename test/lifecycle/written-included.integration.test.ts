@@ -1,6 +1,0 @@
-import { judge } from '../support/required-tools.js';
-import { testSequence } from './replay.js';
-import { writtenSequences } from './written.js';
-
-for (const sequence of writtenSequences.included.slice(0, 1))
-  testSequence(judge('etcdctl', 'curl', 'openssl'), 'local', sequence);
