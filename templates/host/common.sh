@@ -7,6 +7,7 @@ umask 077
 export PATH="/usr/local/sbin:/usr/local/bin:${PATH:-/usr/bin}:/usr/sbin:/usr/bin:/sbin:/bin" LC_ALL=C
 command=$1 suffix=$2 data=$3 port=$5 action=$6
 shift 6
+# shellcheck disable=SC2034 # kubeadm.sh has no unit.
 unit=$command$suffix
 prefix=quorate$suffix
 etc=/etc/$prefix

@@ -74,6 +74,7 @@ remove() {
   if [ -n "$(installed_settings)" ]; then
     keep_file "$etc/ca.crt" "$left.ca"
     keep_file "$(installed_crl)" "$left.crl"
+    # shellcheck disable=SC2154 # Set in owner.sh. kubeadm.sh lacks it, and removes no member.
     keep_file "$record" "$left.record"
     installed_settings >"$left.new"
     mv "$left.new" "$left"

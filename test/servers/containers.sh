@@ -79,7 +79,7 @@ disk() {
   name=$1 number=$2 disk=$folder/disks/$1
   mkdir -p "$disk/changes/etc/systemd" "$disk/changes/usr/bin" "$disk/changes/usr/lib/systemd/system" "$disk/work" "$disk/root"
   cd "$disk/changes"
-  for entry in $(ls -A /); do
+  find / -mindepth 1 -maxdepth 1 -printf '%f\n' | while read -r entry; do
     case $entry in bin | sbin | lib* | usr | etc) ;; *) mknod "$entry" c 0 0 ;; esac
   done
   for path in usr/local usr/lib/node_modules etc/systemd/system etc/init.d etc/rc3.d etc/quorate etc/default \

@@ -18,6 +18,7 @@ if [ "$1" = clean ]; then
   exit
 fi
 if [ "$1" = attach ]; then
+  # shellcheck disable=SC2016 # The inner shell expands them.
   exec unshare --net sh -ec '
     ip link add host0 type veth peer name "node${2##*.}" netns /proc/self/fd/8
     nsenter --net=/proc/self/fd/8 ip link set "node${2##*.}" master bridge up

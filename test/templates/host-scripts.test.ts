@@ -1,11 +1,27 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { filesBelow } from '../support/folders.js';
 import { judge } from '../support/required-tools.js';
 
-const folder = fileURLToPath(new URL('../../../templates/host', import.meta.url));
+const root = fileURLToPath(new URL('../../../', import.meta.url));
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-judge('shellcheck').test('the scripts for hosts and kits pass ShellCheck', (t) => {
-  const args = ['--check-sourced', 'systemd.sh', 'static-pod.sh', 'installer.sh', '../kit/join.sh', '../kit/renew.sh'];
-  const { status, stdout } = spawnSync('shellcheck', args, { cwd: folder, encoding: 'utf8' });
-  t.deepEqual({ status, stdout }, { status: 0, stdout: '' });
-});
+const isShellScript = (path: string): boolean =>
+  /\.(ba)?sh$/.test(path) || (extname(path) === '' && /^#!.*\b(ba|da)?sh\b/.test(read(path)));
+
+const sourcedBy = (script: string): string[] =>
+  [...read(script).matchAll(/^\. (\.\/\S+)$/gm)].map(([, name = '']) => join(dirname(script), name));
+
+for (const folder of ['templates', 'test', 'bench', '.ci'])
+  judge('shellcheck').test(`the shell scripts in ${folder}/ pass ShellCheck`, (t) => {
+    const scripts = filesBelow(join(root, folder))
+      .map((path) => join(folder, path))
+      .filter((path) => !path.includes('node_modules') && isShellScript(path));
+    // A sourced file shares its variables with the script that sources it, so it is checked as a part of that.
+    const sourced = new Set(scripts.flatMap(sourcedBy));
+    const args = ['--check-sourced', '--format=gcc', ...scripts.filter((path) => !sourced.has(path))];
+    const { status, stdout, stderr } = spawnSync('shellcheck', args, { cwd: root, encoding: 'utf8' });
+    t.deepEqual({ status, output: stdout + stderr }, { status: 0, output: '' });
+  });
