@@ -15,6 +15,8 @@ export interface StaticPod {
   readonly logFolder?: string;
   /** The port of /livez and /readyz on the host's loopback address, without TLS. */
   readonly metricsPort: number;
+  /** Whether the member listens on a port below 1024. */
+  readonly lowPort?: boolean;
 }
 
 /** @internal Quotes a value, because YAML parsers differ on what needs quotes. */
@@ -78,7 +80,10 @@ export function staticPod(pod: StaticPod): string {
             runAsUser: 0,
             runAsGroup: 0,
             allowPrivilegeEscalation: false,
-            capabilities: { drop: ['ALL'], add: ['DAC_OVERRIDE'] },
+            capabilities: {
+              drop: ['ALL'],
+              add: ['DAC_OVERRIDE', ...(pod.lowPort === true ? ['NET_BIND_SERVICE'] : [])],
+            },
           },
           volumeMounts: [
             { name: 'certificates', mountPath: pod.certificateFolder, readOnly: true },

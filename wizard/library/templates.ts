@@ -36,6 +36,7 @@ const pod = objectWith<templates.StaticPod>({
   dataFolder: text,
   logFolder: optional,
   metricsPort: required,
+  lowPort: optional,
 });
 
 const secret = objectWith<templates.TlsSecret>({

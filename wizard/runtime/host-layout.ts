@@ -1,12 +1,19 @@
 import type { HostScript, InstallSteps, Variables } from '#templates';
 import type { Finding } from '../errors/finding.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
+import { splitUrls } from '../plan/listeners.js';
 import { type Member, type Plan, serviceName } from '../plan/plan.js';
 import { crlFileName } from '../workspace/layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** Lower ports need a capability: ip(7), ip_unprivileged_port_start. */
 export const unprivilegedPortMin = 1024;
+
+/** Whether a member with these settings needs that capability. */
+export const listensOnLowPort = (settings: Variables): boolean =>
+  Object.entries(settings)
+    .flatMap(([name, urls]) => (name.startsWith('ETCD_LISTEN_') ? splitUrls(urls) : []))
+    .some((url) => Number(/:(\d+)$/.exec(url)?.[1]) < unprivilegedPortMin);
 
 export const unitFolder = '/etc/systemd/system';
 

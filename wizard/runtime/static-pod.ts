@@ -8,7 +8,7 @@ import { logFilesOf } from '../plan/settings-checks.js';
 import { manualPath } from '../version.js';
 import { memberTree } from '../workspace/layout.js';
 import { staticPodSteps } from './host-contents.js';
-import { commonLayout, type HostLayout, imageVersion } from './host-layout.js';
+import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings } from './member-settings.js';
 import type { Runtime } from './runtime.js';
@@ -49,6 +49,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
       dataFolder: common.dataFolder(member),
       ...(logFilesOf(effectiveSettings(plan, member)).length > 0 && { logFolder: `/var/log/${service}` }),
       metricsPort: metricsPort(member),
+      lowPort: listensOnLowPort(settings(member)),
     }),
   });
 
