@@ -1,0 +1,300 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { createAuthority, dayMs } from '#pki';
+import { setupCommands } from '../../../wizard/cli/catalogue/init.js';
+import type { Options } from '../../../wizard/cli/catalogue/options.js';
+import { globalOptions } from '../../../wizard/cli/command.js';
+import { interviewForSetup } from '../../../wizard/interview/conversation.js';
+import { answersFromOptions } from '../../../wizard/interview/given-answers.js';
+import { planFromAnswers, releaseFromAnswers } from '../../../wizard/interview/questions/answers.js';
+import { Interview } from '../../../wizard/interview/questions/interview.js';
+import { summarizePlan } from '../../../wizard/interview/questions/summary.js';
+import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.js';
+import { samplePlan } from '../../support/plans.js';
+import { runHere } from '../../support/quorate.js';
+import { environmentWith } from '../interview/environment.js';
+import { createContext, createPlan, readPlan, run, writePlan } from './fixtures.js';
+
+type Check = (t: ExecutionContext, dir: string) => Promise<void>;
+type Row = readonly [title: string, check: Check];
+
+const host = '127.0.0.11';
+const filesOnly = `${host} --files-only`;
+/** For dry runs, which connect to no host. */
+const threeHosts = '192.0.2.1 192.0.2.2 192.0.2.3';
+
+/** A dry run prints a plan with these fields, and writes nothing. */
+const plans = (line: string, fields: object, memberCount?: number): Row => [
+  `plans ${line}`,
+  async (t, dir) => {
+    const { plan } = parsePlanText((await run(t, dir, `init ${line} --dry-run`)).stdout, 'stdout');
+    t.like(plan, fields);
+    if (memberCount !== undefined) t.is(plan.members.length, memberCount);
+    t.deepEqual(filesBelow(dir), []);
+  },
+];
+
+const writes = (line: string, files: readonly string[], summary: readonly RegExp[]): Row => [
+  `writes and summarizes ${line}`,
+  async (t, dir) => {
+    const { stderr } = await run(t, dir, `init ${line}`);
+    for (const file of files) t.true(existsSync(join(dir, file)), file);
+    for (const fact of summary) t.regex(stderr, fact);
+  },
+];
+
+const rejects = (line: string, message: RegExp, exitCode = 2): Row => [
+  `rejects ${line}`,
+  async (t, dir) => {
+    const { code, stderr } = await runHere(['init', ...line.split(' '), '--dir', dir]);
+    t.regex(stderr, message);
+    t.is(code, exitCode);
+    t.deepEqual(filesBelow(dir), []);
+  },
+];
+
+/** The plan and release for an installation over SSH, on servers that pass every check. */
+const installs = (given: Options<'init'>, fields: object, release: object = {}): Row => [
+  `installs ${JSON.stringify(given)}`,
+  async (t) => {
+    const interview = new Interview(
+      { ask: async (question) => question.default },
+      environmentWith(),
+      answersFromOptions(given),
+    );
+    const { answers } = await interview.finish();
+    t.like(planFromAnswers(answers).plan, fields);
+    t.deepEqual(releaseFromAnswers(answers), release);
+  },
+];
+
+const application = (user: string, role: string, permission?: object, password = false) => ({
+  access: {
+    users: [{ name: user, roles: [role], password, longLived: true }],
+    roles: permission === undefined ? [] : [{ name: role, permissions: [permission] }],
+  },
+});
+
+const passphrase = 'correct horse battery staple';
+
+const encryptsKey: Check = async (t, dir) => {
+  const file = join(temporaryFolder(t), 'passphrase');
+  writeFileSync(file, `${passphrase}\nsecond line\n`);
+  // The command closes it.
+  const descriptor = openSync(file, 'r');
+  await run(t, dir, `init ${filesOnly} --ca-passphrase-fd ${descriptor}`);
+  const key = readFileSync(join(dir, 'pki/ca.key'), 'utf8');
+  t.regex(key, /BEGIN ENCRYPTED PRIVATE KEY/);
+  t.notThrows(() => createPrivateKey({ key, passphrase }));
+};
+
+const answersEncryptionQuestion: Check = async (t, dir) => {
+  for (const [given, environment, encryptsCa] of [
+    [{}, {}, false],
+    [{ caPassphraseFd: '3' }, {}, true],
+    [{}, { QUORATE_CA_PASSPHRASE: passphrase }, true],
+    [{}, { QUORATE_CA_PASSPHRASE: '' }, false],
+  ] as const) {
+    const setup = await interviewForSetup(
+      createContext(dir, environment),
+      { hosts: [host], filesOnly: true, ...given },
+      false,
+    );
+    t.like(setup, { encryptsCa, starts: false }, JSON.stringify([given, environment]));
+  }
+};
+
+const usesAnswersFile: Check = async (t, dir) => {
+  const folder = temporaryFolder(t);
+  const file = join(folder, 'quorate.yaml');
+  const plan = createPlan({
+    cluster: { name: 'shop', run: 'systemd', filesOnly: true },
+    members: [{ name: 'a', host }],
+  });
+  writePlan(folder, plan);
+  await run(t, dir, 'init --answers', file);
+  writePlan(folder, { ...plan, pki: { ...plan.pki, certDays: 30 } });
+  t.regex((await runHere(['init', '--answers', file, '--dir', dir])).stderr, /already exists and differs/);
+  t.deepEqual(readPlan(dir), plan);
+};
+
+const resumesSameSetup: Check = async (t, dir) => {
+  await run(t, dir, `init ${filesOnly}`);
+  const [plan, keys] = [readPlan(dir), keysBelow(dir)];
+  t.regex((await run(t, dir, `init ${filesOnly} --yes`)).stderr, /is up to date/);
+  const otherOptions = ['--name shop', '--engine etcd', '--for coredns', '--static-pods'].map(
+    (option) => `${host} ${option}`,
+  );
+  for (const line of [...otherOptions, '127.0.0.12', `other=${host}`, `${host} 127.0.0.12`]) {
+    const { stderr } = await runHere(['init', ...line.split(' '), '--files-only', '--yes', '--dir', dir]);
+    t.regex(stderr, /already exists and differs/, line);
+  }
+  t.deepEqual([readPlan(dir), keysBelow(dir)], [plan, keys]);
+};
+
+const usesImportedCa = (caDays: number, expectedDays: number): Row => [
+  `promises and issues ${expectedDays} days under an imported CA with ${caDays}`,
+  async (t, dir) => {
+    const [folder, now] = [join(temporaryFolder(t), 'ca'), new Date()];
+    const ca = await createAuthority({ folder, commonName: 'Company CA', keyType: 'ecdsa-p384', days: caDays, now });
+    await ca.ledger.close();
+    await run(t, dir, 'cert ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
+    const { stderr } = await run(t, dir, `init ${filesOnly}`);
+    t.regex(stderr, /Company CA, already in the folder/);
+    const issued = new X509Certificate(readFileSync(join(dir, 'users/app/app.crt')));
+    t.true(issued.checkIssued(new X509Certificate(ca.certificate.pem)));
+    const promised = /Validity\W+until (\S+)/.exec(stderr)?.[1];
+    for (const end of [`${promised}T12:00Z`, issued.validTo])
+      t.true(Math.abs(Date.parse(end) - +now - expectedDays * dayMs) < dayMs, end);
+  },
+];
+
+const summarizesTolerance: Check = async (t) => {
+  for (const [count, tolerated] of [
+    [2, 'no failure'],
+    [3, '1 failure'],
+    [4, '1 failure'],
+    [5, '2 failures'],
+  ] as const)
+    t.is(
+      summarizePlan(samplePlan('etcd', 'systemd', count))[0]?.[1],
+      `demo: etcd, ${count} members with systemd; tolerates ${tolerated}`,
+    );
+};
+
+const defaults = {
+  cluster: { name: 'demo', engine: 'included', run: 'local' },
+  pki: { longLived: undefined },
+  access: { users: [{ name: 'app', roles: ['app-writer'], longLived: undefined }] },
+};
+
+const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
+  hosts: [
+    installs(
+      { hosts: ['ubuntu@db1', 'ubuntu@db2', 'third=ubuntu@db3'] },
+      {
+        cluster: { run: 'systemd', filesOnly: undefined, ssh: { user: 'ubuntu' } },
+        members: [{ name: 'm1', host: '10.0.0.1', ssh: 'ubuntu@db1' }, { name: 'm2' }, { name: 'third' }],
+        pki: { longLived: true },
+        upkeep: { onHosts: true },
+      },
+    ),
+    installs({ hosts: ['ann@db1', 'ann@db2', 'bob@db3'] }, { cluster: { ssh: undefined } }),
+    plans(`first=${filesOnly}`, { members: [{ name: 'first', host, clientPort: 2379, peerPort: 2380 }] }, 1),
+    rejects(`${host}:2379 --files-only`, /without ports/),
+    rejects('10.0.1 --files-only --dry-run', /not a valid IPv4/),
+    ['summarizes how many of them may fail', summarizesTolerance],
+  ],
+  '--files-only': [
+    plans(filesOnly, {
+      cluster: { run: 'systemd', filesOnly: true },
+      pki: { longLived: true },
+      upkeep: { onHosts: true },
+    }),
+    writes(
+      filesOnly,
+      ['members/README.md', 'members/m1/etc/systemd/system/quorate.service'],
+      [/demo: included store, 1 member with systemd/, /app: .*\/app\//, /Backups\W+every 24 hours/],
+    ),
+    rejects('--files-only', /needs the hosts' addresses/),
+  ],
+  '--static-pods': [
+    installs(
+      { hosts: ['db1'], staticPods: true },
+      { cluster: { run: 'static-pod', filesOnly: undefined }, upkeep: undefined },
+    ),
+    writes(
+      `${filesOnly} --static-pods --engine etcd`,
+      ['members/m1/etc/kubernetes/manifests/m1.yaml'],
+      [/etcd, 1 member as static pods; tolerates no failure/, /Backups\W+none/],
+    ),
+    rejects('--static-pods --dry-run', /needs the hosts' addresses/),
+  ],
+  '--members': [
+    ...[1, 3, 5, 7].map((count) => plans(`--members ${count}`, defaults, count)),
+    plans(`${threeHosts} --files-only --members 3`, { cluster: { run: 'systemd' } }, 3),
+    rejects('--members 2 --dry-run', /is not 1, 3, 5 or 7/),
+    rejects(`${filesOnly} --members 3`, /differs from the number of hosts/),
+  ],
+  '--name': [
+    plans('--name shop', { cluster: { name: 'shop', run: 'local' } }),
+    plans(`${filesOnly} --name shop --for patroni`, { cluster: { name: 'shop' } }),
+    rejects(`${filesOnly} --name a/b`, /a\/b/),
+  ],
+  '--engine': [
+    plans('--engine included', defaults),
+    plans(`${filesOnly} --engine etcd`, { cluster: { engine: 'etcd', image: undefined }, upkeep: undefined }),
+    installs({ hosts: ['db1'], engine: 'etcd' }, { cluster: { engine: 'etcd' }, upkeep: { onHosts: true } }),
+    rejects(`${filesOnly} --engine consul`, /not one of included, etcd/),
+  ],
+  '--for': [
+    ...Object.entries({
+      app: application('app', 'app-writer', { access: 'readwrite', prefix: '/app/' }),
+      kubernetes: application('kube-apiserver-etcd-client', 'root'),
+      patroni: application('patroni', 'patroni', { access: 'readwrite', prefix: '/service/' }, true),
+      coredns: application('coredns', 'coredns', { access: 'read', prefix: '/skydns/' }),
+      traefik: application('traefik', 'traefik', { access: 'read', prefix: 'traefik' }),
+    }).map(([name, fields]) => plans(`${filesOnly} --for ${name}`, fields)),
+    writes(
+      `${filesOnly} --for patroni`,
+      ['users/patroni/patroni.password', 'issued/proxy-client'],
+      [/patroni: .*\/service\//],
+    ),
+    rejects(`${filesOnly} --for unknown`, /is not one of/),
+  ],
+  '--etcd': [
+    installs({ hosts: ['db1'], etcd: '3.6.1' }, { cluster: { engine: 'etcd' } }, { etcd: '3.6.1' }),
+    rejects('--etcd 3.6.1 --engine included', /--etcd needs --engine etcd/),
+    rejects(`${filesOnly} --etcd 3.6.1`, /installs no programs/),
+  ],
+  '--node': [
+    installs({ hosts: ['db1'], node: '24.1.0' }, { cluster: { engine: 'included' } }, { node: '24.1.0' }),
+    installs(
+      { hosts: ['db1'], node: '24.1.0', etcd: '3.6.1' },
+      { cluster: { engine: 'etcd' } },
+      { node: '24.1.0', etcd: '3.6.1' },
+    ),
+    rejects('--node 24.1.0 --dry-run', /--node has no effect/),
+    rejects(`${filesOnly} --node 24.1.0`, /installs no programs/),
+  ],
+  '--answers': [
+    ['writes that plan, and never replaces it', usesAnswersFile],
+    rejects('--answers plan.yaml --name shop', /--answers excludes/),
+    rejects('--answers missing.yaml', /the answers can't be read/, 1),
+  ],
+  '--yes': [
+    rejects('--name shop', /no terminal to ask on.*add --yes/s),
+    ['resumes only the same setup', resumesSameSetup],
+  ],
+  '--dry-run': [plans('--yes', defaults, 3)],
+  '--dir': [usesImportedCa(400, 400), usesImportedCa(7300, 3650)],
+  '--ca-passphrase-fd': [
+    ['encrypts the CA key with the first line', encryptsKey],
+    ['answers the question about encryption, as the variable does', answersEncryptionQuestion],
+    rejects(`${filesOnly} --ca-passphrase-fd three`, /not a number/),
+  ],
+  // These only change the output.
+  '--verbose': [plans('--verbose', defaults)],
+  '--debug': [plans('--debug', defaults)],
+  '--no-color': [plans('--no-color', defaults)],
+  '--plain': [plans('--plain', defaults)],
+};
+
+test('every argument and option of init has a row', (t) => {
+  const { arguments: operands, options } = setupCommands.init;
+  const names = Object.keys({ ...operands, ...options, ...globalOptions }).map(
+    (syntax) => /--[\w-]+|(?<=^\[)\w+/.exec(syntax)?.[0],
+  );
+  t.deepEqual(
+    names.sort(),
+    Object.keys(rowsByOption)
+      .filter((name) => rowsByOption[name]?.length)
+      .sort(),
+  );
+});
+
+for (const [option, rows] of Object.entries(rowsByOption))
+  for (const [title, check] of rows) test.serial(`${option}: init ${title}`, (t) => check(t, temporaryFolder(t)));
