@@ -74,7 +74,7 @@ async function asApiServer(t: ExecutionContext, server: Server): Promise<unknown
   await ask(kvMethods.range, { key: bytes('/registry/events/x') });
   watch.write({ progressRequest: {} });
   while (!JSON.stringify(heard.at(-1) ?? '').includes('"watchId":"-1"') && !isProgress(heard.at(-1)))
-    await once(watch, 'data');
+    await once(watch, 'data', { signal: AbortSignal.timeout(60_000) });
   return [...said, eventsOf(heard)];
 }
 

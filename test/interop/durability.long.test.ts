@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { parseDocument } from 'yaml';
 import { formatHexId } from '#cluster';
+import { eventually } from '../support/wait.js';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';
@@ -66,11 +67,10 @@ test.serial('who comes back answers nobody before they have what was acknowledge
     await cluster.kill(cluster.members);
     await Promise.all(cluster.members.map((member) => cluster.startMember(member, {})));
     const firstAnswer = async (member: string): Promise<string | undefined> => {
-      for (;;) {
-        const answered = await copyOf(cluster, member, '/app/last').catch(() => undefined);
-        if (answered !== undefined) return answered.rows[0]?.split(' ')[1];
-        await delay(5);
-      }
+      const { rows } = await eventually(`${member} responds`, () =>
+        copyOf(cluster, member, '/app/last').catch(() => undefined),
+      );
+      return rows[0]?.split(' ')[1];
     };
     t.deepEqual(
       await Promise.all(cluster.members.map(firstAnswer)),

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type ClientTls, connect, type EtcdClient } from '#cluster';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { EngineName, Plan } from '../../wizard/plan/plan.js';
@@ -17,6 +16,7 @@ import { kitFiles } from '../../wizard/workspace/layout.js';
 import { readMemberPid } from '../../wizard/workspace/pid-files.js';
 import { freePorts } from '../support/ports.js';
 import { type Ended, main, quorate } from '../support/quorate.js';
+import { until } from '../support/wait.js';
 
 /** What every cluster of these tests is told of users and roles. */
 const access = {
@@ -97,7 +97,7 @@ export class LocalCluster {
   async kill(names: readonly string[], signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const pids = await Promise.all(names.map((name) => readMemberPid(this.dir, name)));
     for (const pid of pids) if (pid !== undefined) process.kill(pid, signal);
-    while ((await Promise.all(names.map((name) => readMemberPid(this.dir, name)))).some(Boolean)) await delay(5);
+    for (const name of names) await until(`${name} has exited`, async () => !(await readMemberPid(this.dir, name)));
   }
 
   tls(user: string): Required<ClientTls> {

@@ -19,3 +19,11 @@ export const until = <Value>(what: string, condition: Look<Value>, timeoutMs = 6
 /** Waits until `look` returns anything but undefined. */
 export const eventually = <Found>(what: string, look: Look<Found | undefined>) =>
   poll(what, look, (found) => found !== undefined, 90_000);
+
+/** Waits for a promise that has no deadline of its own. */
+export function within<Value>(what: string, promise: Promise<Value>, timeoutMs = 60_000): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`not within ${timeoutMs} ms: ${what}`)), timeoutMs);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

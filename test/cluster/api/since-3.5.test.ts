@@ -1,10 +1,10 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import bcrypt from 'bcrypt';
 import { noMember } from '../../../cluster/numbers.js';
 import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
 import { Server } from '../../differential/server.js';
 import { startOurs } from '../../differential/servers.js';
+import { until } from '../../support/wait.js';
 import { startMember } from './member.js';
 import { answered, callsTo } from './situations.js';
 
@@ -64,7 +64,7 @@ test('the hash of the state is the same until the state changes', async (t) => {
   const server = await ours(t);
   // What the member has to say of itself when it has started is a change too.
   const hasSaid = async () => (await server.ask(clusterMethods.memberList, {})).members[0]?.clientURLs?.length === 1;
-  while (!(await hasSaid())) await delay(10);
+  await until('the member has published its client URL', hasSaid);
   const hash = async () => (await server.ask(maintenanceMethods.hash, {})).hash;
   const before = await hash();
   t.is(await hash(), before);

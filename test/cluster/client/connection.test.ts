@@ -7,6 +7,7 @@ import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js'
 import { kvMethods } from '../../../cluster/wire/services.js';
 import { testAuthority } from '../../support/certificates.js';
 import { freePort } from '../../support/ports.js';
+import { until } from '../../support/wait.js';
 
 type Answer = 'serve' | 'hang' | { code: number; details: string };
 
@@ -103,7 +104,7 @@ test('an aborted call fails immediately, and one that is aborted from the start 
   const { endpoint, seen } = await server(t, 'hang');
   const controller = new AbortController();
   const call = client(t, [endpoint]).put('k', 'v', { signal: controller.signal });
-  while (seen.puts === 0) await new Promise(setImmediate);
+  await until('the put has arrived', () => seen.puts > 0);
   controller.abort();
   await refused(t, 'cancelled', call);
   await refused(t, 'cancelled', client(t, [endpoint]).put('k', 'v', { signal: AbortSignal.abort() }));
@@ -136,7 +137,7 @@ test('a write whose response was lost is not repeated at another endpoint', asyn
   const hanging = await server(t, 'hang');
   const healthy = await server(t, 'serve');
   const call = client(t, [hanging.endpoint, healthy.endpoint]).put('k', 'v');
-  while (hanging.seen.puts === 0) await new Promise(setImmediate);
+  await until('the put has arrived', () => hanging.seen.puts > 0);
   hanging.stop();
   await t.throwsAsync(call, { instanceOf: ClusterError });
   t.is(healthy.seen.puts, 0);

@@ -15,6 +15,7 @@ import { SimulatedDisk } from '../../simulation/disk.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { seededRandom } from '../../support/seeded-random.js';
 import { testSeed } from '../../support/size.js';
+import { within } from '../../support/wait.js';
 import { commandEntry, initial } from '../apply/replica.js';
 import { get, put } from '../store/operations.js';
 
@@ -225,12 +226,9 @@ test('reads are served from the old store until it is replaced, and from the new
   const follower = await Follower.make(t);
   const seen = new Set<string | undefined>();
   let isDone = false;
-  const installing = follower
-    .snapshots()
-    .install(mark, hardState)
-    .finally(() => {
-      isDone = true;
-    });
+  const installing = within('the snapshot is installed', follower.snapshots().install(mark, hardState)).finally(() => {
+    isDone = true;
+  });
   while (!isDone) {
     seen.add(follower.value());
     await new Promise(setImmediate);
@@ -251,7 +249,8 @@ test('watchers continue after a snapshot was installed, and get missed events on
   const heard = new Map<bigint, string[]>();
   const complete = (): boolean => [0n, 1n, 2n].every((id) => heard.get(id)?.at(-1) === '22 newest');
   while (!complete()) {
-    const { value: answer } = await stream.next();
+    const { value: answer, done } = await within('the next response', stream.next());
+    if (done) throw new Error('the stream has closed');
     if (answer?.kind !== 'events') continue;
     const told = answer.events.map(({ revision: at, change }) => `${at} ${Buffer.from(change.value)}`);
     heard.set(answer.watcher.id, [...(heard.get(answer.watcher.id) ?? []), ...told]);

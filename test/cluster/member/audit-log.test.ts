@@ -108,10 +108,10 @@ test('a killed member leaves complete lines', async (t) => {
   for (const _ of [1, 2]) {
     const child = spawn(process.execPath, ['--input-type=module', '-e', writer, module, path], { stdio: 'inherit' });
     const before = existsSync(path) ? (await stat(path)).size : 0;
-    while (!existsSync(path) || (await stat(path)).size < before + 500_000) {
+    await until('the log has grown', async () => {
       if (child.exitCode !== null) throw new Error('the writer ended by itself');
-      await new Promise((resolve) => setTimeout(resolve, 5));
-    }
+      return existsSync(path) && (await stat(path)).size >= before + 500_000;
+    });
     child.kill('SIGKILL');
     await once(child, 'exit');
   }

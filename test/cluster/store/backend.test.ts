@@ -10,6 +10,7 @@ import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-f
 import { bytes } from '../../support/bytes.js';
 import { withMounts } from '../../support/mounts.js';
 import { execute } from '../../support/programs.js';
+import { within } from '../../support/wait.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';
@@ -65,7 +66,7 @@ test('counts are correct at any time during a commit', async (t) => {
     });
     const expected = round * 300 - (round - 1) * 100;
     let over = false;
-    const commit = backend.commit().then(() => {
+    const commit = within('the commit', backend.commit()).finally(() => {
       over = true;
     });
     while (!over) {

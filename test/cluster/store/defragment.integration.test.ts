@@ -6,6 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
 import { bytes } from '../../support/bytes.js';
+import { within } from '../../support/wait.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';
@@ -55,7 +56,7 @@ test('reads and writes during a defragmentation see all data before, during and 
   const compacting = backend.defragment();
   let entry = 3;
   let done = false;
-  void compacting.then(() => {
+  void within('the defragmentation', compacting).finally(() => {
     done = true;
   });
   while (!done) {

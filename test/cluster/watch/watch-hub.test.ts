@@ -4,6 +4,7 @@ import { revision } from '../../../cluster/numbers.js';
 import { putOperation } from '../../../cluster/operations/kv.js';
 import { Kv } from '../../../cluster/store/index.js';
 import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.js';
+import { until, within } from '../../support/wait.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
 const all: WatchOptions = {
@@ -28,8 +29,9 @@ function setting() {
 async function take(stream: WatchStream, count: number): Promise<WatchMessage[]> {
   const answers: WatchMessage[] = [];
   while (answers.length < count) {
-    const { value } = await stream.next();
-    if (value !== undefined) answers.push(value);
+    const { value, done } = await within('the next response', stream.next());
+    if (done) throw new Error('the stream has closed');
+    answers.push(value);
   }
   return answers;
 }
@@ -66,7 +68,7 @@ test('a client that sends endless requests and reads nothing is paused until it 
       waiting = false;
     }
   })();
-  while (!waiting || asked < 1000) await new Promise((resolve) => setImmediate(resolve));
+  await until('the client has to wait', () => waiting && asked >= 1000);
   t.true(asked < 15_000);
   await Promise.all([asking, take(stream, 20_000)]);
   t.is(asked, 20_000);

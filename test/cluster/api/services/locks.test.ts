@@ -6,6 +6,7 @@ import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../
 import { bytes } from '../../../support/bytes.js';
 import { startEtcd } from '../../../support/etcd.js';
 import { judge } from '../../../support/required-tools.js';
+import { until } from '../../../support/wait.js';
 import { ended, GrpcJs, verdict } from '../grpc-js.js';
 import { startMember } from '../member.js';
 
@@ -142,28 +143,24 @@ async function observed(calls: GrpcJs): Promise<readonly string[]> {
   for (const id of [10, 12]) await lease(calls, id);
   const call = calls.open<v3electionpb.LeaderResponse>(observe, { name: bytes('e') });
   const seen: string[] = [];
-  let told = (): void => {};
   call.on('data', ({ kv, header }: v3electionpb.LeaderResponse) => {
     const counts = [kv?.createRevision, kv?.modRevision, kv?.version, header?.revision].map(int64ToNumber);
     seen.push(`${text(kv?.key)}=${text(kv?.value)} ${counts.join(' ')}`);
-    told();
   });
   const end = ended(call);
-  const until = async (count: number): Promise<void> => {
-    while (seen.length < count) await new Promise<void>((resolve) => (told = resolve));
-  };
+  const untilSeen = (count: number) => until(`the observer has ${count} responses`, () => seen.length >= count);
   await elected(calls, 'e', 10, 'one');
-  await until(1);
+  await untilSeen(1);
   const first = key('e', 10, 2);
   await proclaimed(calls, first, 'two');
-  await until(2);
+  await untilSeen(2);
   const next = elected(calls, 'e', 12, 'three');
   await reached(calls, 'e/', (now) => now.split(' ').length === 2);
   await proclaimed(calls, first, 'four');
-  await until(3);
+  await untilSeen(3);
   await resigned(calls, first);
   await next;
-  await until(4);
+  await untilSeen(4);
   call.cancel();
   return [...seen, await end];
 }
