@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { offlineEtcdctl } from '../support/etcdctl.js';
 import { judge } from '../support/required-tools.js';
 import { testTexts } from './marks.js';
 
@@ -6,14 +6,14 @@ import { testTexts } from './marks.js';
 const notOfTheStore = /^(migrate|completion|help|version)\b/;
 
 /** Its own list of what it can do, as "lease grant". */
-const subcommands = (): readonly string[] =>
-  [...execFileSync('etcdctl', ['help'], { encoding: 'utf8' }).matchAll(/^\t([a-z][a-z- ]*[a-z])\t/gm)]
+const subcommands = async (): Promise<readonly string[]> =>
+  [...(await offlineEtcdctl('help')).matchAll(/^\t([a-z][a-z- ]*[a-z])\t/gm)]
     .map(([, name = '']) => name)
     .filter((name) => !notOfTheStore.test(name));
 
-judge('etcdctl').test('every subcommand of etcdctl is typed in a test', (t) => {
+judge('etcdctl').test('every subcommand of etcdctl is typed in a test', async (t) => {
   const texts = testTexts();
-  const all = subcommands();
+  const all = await subcommands();
   t.true(all.length > 40, all.join());
   t.deepEqual(
     all.filter((name) => !texts.some((text) => text.includes(`etcdctl ${name}`))),

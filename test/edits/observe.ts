@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Credentials, describeResponse, etcdctlWithRetries, type Outcome } from '../lifecycle/etcdctl.js';
+import { type Credentials, describeResponse, etcdctlWithRetries } from '../lifecycle/etcdctl.js';
+import type { Outcome } from '../support/etcdctl.js';
 import type { Cluster, Member } from './cluster.js';
 
 export type Kit = Omit<Credentials, 'endpoints'>;

@@ -1,10 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestAuthority, testAuthority } from '../support/certificates.js';
+import { atPort, etcdctlFor, runEtcdctl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
 import { judge } from '../support/required-tools.js';
-import { briefly, engines, etcdctl, retryUntil, startMember, written } from './single-member.js';
+import { engines, retryUntil, startMember, written } from './single-member.js';
 
 async function configFile(folder: string, authority: TestAuthority, port: number): Promise<string> {
   const peer = `http://127.0.0.1:${await freePort()}`;
@@ -41,8 +42,8 @@ for (const [name, program, args] of engines) {
     const file = await configFile(folder, authority, port);
     startMember(t, folder, program, [...args, '--config-file', file]);
     const ann = await written(folder, 'ann', await authority.client('ann'));
-    await etcdctl(port, ann, 'put', 'a', 'b', ...retryUntil);
-    t.is(await etcdctl(port, ann, 'get', 'a'), 'a\nb\n');
-    await t.throwsAsync(etcdctl(port, { ca: ann.ca }, 'get', 'a', ...briefly));
+    await etcdctlFor(atPort(port, ann))('put', 'a', 'b', ...retryUntil);
+    t.is(await etcdctlFor(atPort(port, ann))('get', 'a'), 'a\nb\n');
+    t.like(await runEtcdctl(atPort(port, { ca: ann.ca }), 'get', 'a'), { outcome: 'rejected' });
   });
 }

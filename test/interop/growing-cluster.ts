@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { folderOf, issue, makeAuthority } from '../cluster/tls/certificates.js';
+import { etcdctlFor } from '../support/etcdctl.js';
 import { freePort } from '../support/ports.js';
-import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 
 const patienceMs = 60_000;
@@ -67,7 +67,7 @@ export class GrowingCluster {
     const ended = once(server.process, 'exit');
     // Asked of one who stays: whoever goes may be too busy with that to answer.
     const stays = this.endpoints.filter((url) => url !== server.clientUrl);
-    await this.#etcdctlAt(stays, 'member', 'remove', id);
+    await etcdctlFor({ endpoints: stays })('member', 'remove', id);
     const [code] = (await ended) as [number | null];
     this.servers.delete(name);
     return { code, said: this.logOf(name).trim().split('\n').slice(-3).join('\n') };
@@ -97,10 +97,7 @@ export class GrowingCluster {
   /** Asks a voter: etcdctl 3.4 takes a learner's refusal for the cluster's. */
   etcdctl(...args: readonly string[]): Promise<string> {
     const voters = [...this.servers.values()].filter(({ name }) => !this.#learners.has(name));
-    return this.#etcdctlAt(
-      voters.map(({ clientUrl }) => clientUrl),
-      ...args,
-    );
+    return etcdctlFor({ endpoints: voters.map(({ clientUrl }) => clientUrl) })(...args);
   }
 
   async idOf(name: string): Promise<string> {
@@ -116,17 +113,12 @@ export class GrowingCluster {
   async leader(): Promise<string> {
     for (const { name, clientUrl } of this.servers.values()) {
       const endpoint = clientUrl.replace('http://', '');
-      const [status] = JSON.parse(await this.#etcdctlAt([endpoint], 'endpoint', 'status', '-w', 'json')) as [
+      const [status] = JSON.parse(await etcdctlFor({ endpoints: [endpoint] })('endpoint', 'status', '-w', 'json')) as [
         { Status: { leader: number; header: { member_id: number } } },
       ];
       if (status.Status.leader === status.Status.header.member_id) return name;
     }
     throw new Error('nobody leads');
-  }
-
-  async #etcdctlAt(endpoints: readonly string[], ...args: readonly string[]): Promise<string> {
-    const env = { PATH: process.env.PATH, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints.join() };
-    return (await execute('etcdctl', args, { env })).stdout;
   }
 
   async #placeFor() {
@@ -188,7 +180,7 @@ export class GrowingCluster {
     const deadline = Date.now() + patienceMs;
     for (;;) {
       try {
-        await this.#etcdctlAt([clientUrl], '--command-timeout=2s', ...args);
+        await etcdctlFor({ endpoints: [clientUrl], timeoutSeconds: 2 })(...args);
         return;
       } catch (error) {
         if (process.exitCode !== null) throw new Error(`${name} has ended:\n${this.logOf(name).slice(-2000)}`);

@@ -1,15 +1,16 @@
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { issue, makeAuthority } from '../cluster/tls/certificates.js';
 import { Revocations } from '../cluster/tls/revocations.js';
+import { atPort, connectionFlags, etcdctlFor, runEtcdctl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
 import { execute } from '../support/programs.js';
 import { judge } from '../support/required-tools.js';
-import { briefly, engines, etcdctl, retryUntil, startMember } from './single-member.js';
+import { until } from '../support/wait.js';
+import { engines, retryUntil, startMember } from './single-member.js';
 
 interface Certificate {
   readonly ca: string;
@@ -64,35 +65,35 @@ for (const [name, program, args] of engines) {
     async (t) => {
       const { port, probes, certificate, revocations, crl } = await start(t, program, args, []);
       const [ann, bob] = [certificate('ann'), certificate('bob')];
-      await etcdctl(port, ann, 'put', 'a', 'b', ...retryUntil);
-      t.is(await etcdctl(port, bob, 'get', 'a'), 'a\nb\n');
+      await etcdctlFor(atPort(port, ann))('put', 'a', 'b', ...retryUntil);
+      t.is(await etcdctlFor(atPort(port, bob))('get', 'a'), 'a\nb\n');
       t.regex(await health(probes, bob), /"health":"true"/);
 
       revocations.revoke(bob.cert);
       revocations.write(crl);
-      t.is(await etcdctl(port, ann, 'get', 'a'), 'a\nb\n');
+      t.is(await etcdctlFor(atPort(port, ann))('get', 'a'), 'a\nb\n');
       t.regex(await health(probes, ann), /"health":"true"/);
-      await t.throwsAsync(etcdctl(port, bob, 'get', 'a', ...briefly));
+      t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
       await t.throwsAsync(health(probes, bob));
       await t.throwsAsync(health(port, bob), undefined, 'HTTP on the client port');
 
       // Unlike OpenSSL itself.
       revocations.write(crl, { lastUpdate: '20200101000000Z', nextUpdate: '20200102000000Z' });
-      t.is(await etcdctl(port, ann, 'get', 'a'), 'a\nb\n', 'a list past its date');
-      await t.throwsAsync(etcdctl(port, bob, 'get', 'a', ...briefly));
+      t.is(await etcdctlFor(atPort(port, ann))('get', 'a'), 'a\nb\n', 'a list past its date');
+      t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
     },
   );
 
   judge('etcd', 'etcdctl').test(`${name} lets in whose certificate names an allowed host, and no others`, async (t) => {
     const allowed = ['--client-cert-allowed-hostname=ann.example.com'];
     const { port, certificate } = await start(t, program, args, allowed);
-    await etcdctl(port, certificate('ann', 'DNS:ann.example.com'), 'put', 'a', 'b', ...retryUntil);
-    t.is(await etcdctl(port, certificate('any', 'DNS:*.example.com'), 'get', 'a'), 'a\nb\n');
+    await etcdctlFor(atPort(port, certificate('ann', 'DNS:ann.example.com')))('put', 'a', 'b', ...retryUntil);
+    t.is(await etcdctlFor(atPort(port, certificate('any', 'DNS:*.example.com')))('get', 'a'), 'a\nb\n');
     for (const [who, names] of [
       ['bob', 'DNS:bob.example.com'],
       ['ann.example.com', 'IP:127.0.0.1'],
     ] as const) {
-      await t.throwsAsync(etcdctl(port, certificate(who, names), 'get', 'a', ...briefly), undefined, who);
+      t.like(await runEtcdctl(atPort(port, certificate(who, names)), 'get', 'a'), { outcome: 'rejected' }, who);
     }
   });
 }
@@ -101,28 +102,22 @@ judge('etcd', 'etcdctl').test('an etcdctl that is watching is cut off when its c
   const [, program = '', args = []] = engines[1] ?? [];
   const { port, certificate, revocations, crl } = await start(t, program, args, []);
   const [ann, bob] = [certificate('ann'), certificate('bob')];
-  await etcdctl(port, ann, 'put', 'a', '1', ...retryUntil);
-  const flags = [
-    `--endpoints=https://127.0.0.1:${port}`,
-    `--cacert=${bob.ca}`,
-    `--cert=${bob.cert}`,
-    `--key=${bob.key}`,
-  ];
-  const watch = spawn('etcdctl', [...flags, 'watch', 'a'], { env: { ...process.env, ETCDCTL_API: '3' } });
+  await etcdctlFor(atPort(port, ann))('put', 'a', '1', ...retryUntil);
+  const watch = spawn('etcdctl', [...connectionFlags(atPort(port, bob)), 'watch', 'a']);
   t.teardown(() => watch.kill('SIGKILL'));
   let seen = '';
   watch.stdout.on('data', (text) => {
     seen += text;
   });
-  while (!/PUT/.test(seen)) {
-    await etcdctl(port, ann, 'put', 'a', '2');
-    await Promise.race([once(watch.stdout, 'data'), new Promise((resolve) => setTimeout(resolve, 200))]);
-  }
+  await until('the watch sees a put', async () => {
+    await etcdctlFor(atPort(port, ann))('put', 'a', '2');
+    return seen.includes('PUT');
+  });
   revocations.revoke(bob.cert);
   revocations.write(crl);
   // Refused from then on, which is after what was open was closed.
-  await t.throwsAsync(etcdctl(port, bob, 'get', 'a', ...briefly));
-  await etcdctl(port, ann, 'put', 'a', 'secret');
-  await etcdctl(port, ann, 'put', 'a', 'secret');
+  t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
+  await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
+  await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
   t.false(/secret/.test(seen));
 });

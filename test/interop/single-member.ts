@@ -4,7 +4,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { TlsFiles } from '../support/certificates.js';
-import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 
 /** One member of either engine takes the same flags. */
@@ -30,16 +29,5 @@ export async function written(folder: string, name: string, { ca, cert, key }: T
   return files;
 }
 
-/** etcdctl with one certificate, or none: what it prints. Rejects when it fails. */
-export async function etcdctl(port: number, files: Partial<TlsFiles>, ...words: readonly string[]): Promise<string> {
-  const { ca, cert, key } = files;
-  const own = cert === undefined ? [] : [`--cert=${cert}`, `--key=${key}`];
-  const args = [`--endpoints=https://127.0.0.1:${port}`, `--cacert=${ca}`, ...own, ...words];
-  const { stdout } = await execute('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } });
-  return stdout;
-}
-
 /** For a member that is still starting: etcdctl waits until somebody answers. */
 export const retryUntil = ['--command-timeout=60s', '--dial-timeout=60s'];
-/** For somebody who is not let in. */
-export const briefly = ['--command-timeout=1s', '--dial-timeout=1s'];

@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
+import { atPort, etcdctlFor, kitIn } from '../support/etcdctl.js';
 import { keyTypesIn } from '../support/keys.js';
 import { copyOut } from '../support/kit-copies.js';
 import { plannedCluster } from '../support/local-cluster.js';
@@ -56,19 +57,18 @@ async function run({ kit }: Site, line: string): Promise<string> {
   return stdout + stderr;
 }
 
-const etcdctl = (program: string) => (site: Site) =>
-  run(
-    site,
-    `${program} --endpoints ${site.url} --cacert ca.crt --cert root.crt --key root.key endpoint health -w json`,
-  );
+const endpointHealth =
+  (binary: string) =>
+  ({ kit, port }: Site) =>
+    etcdctlFor({ ...atPort(port, kitIn(kit, 'root')), binary })('endpoint', 'health', '-w', 'json');
 
 const waitForPage = (site: Site, line: string): Promise<string> =>
   eventually(line, () => run(site, `curl -sf ${line}`).then((page) => page || undefined));
 
 /** Each returns a text that matches `healthy` once it has been served. */
 const clients: Readonly<Record<string, readonly [string, (site: Site, t: ExecutionContext) => Promise<string>]>> = {
-  'etcdctl 3.4': ['etcdctl', etcdctl('etcdctl')],
-  'etcdctl 3.5': ['etcdctl-3.5', etcdctl('etcdctl-3.5')],
+  'etcdctl 3.4': ['etcdctl', endpointHealth('etcdctl')],
+  'etcdctl 3.5': ['etcdctl-3.5', endpointHealth('etcdctl-3.5')],
   curl: ['curl', (site) => run(site, `curl -sS --cacert ca.crt --cert root.crt --key root.key ${site.url}/health`)],
   'grpc-js': [
     'sh',

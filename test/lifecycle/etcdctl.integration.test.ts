@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { asUser, isAllowed } from '../support/etcdctl.js';
 import { appliedCluster } from '../support/local-cluster.js';
 import { judge } from '../support/required-tools.js';
 import { credentialsOf } from './clients.js';
@@ -23,4 +24,14 @@ for (const engine of ['included', 'etcd'] as const)
       await outcome({ ...app, certificate: other.at('users/app/app.crt'), key: other.at('users/app/app.key') }),
       'rejected',
     );
+
+    const pid = cluster.pid('m1') ?? t.fail('m1 does not run');
+    process.kill(pid, 'SIGSTOP');
+    try {
+      await t.throwsAsync(isAllowed({ ...asUser(cluster, 'app'), timeoutSeconds: 1 }, 'get', '/app/a'), {
+        message: /neither allowed nor refused/,
+      });
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
   });

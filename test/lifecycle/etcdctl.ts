@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { runUnlessRejected, wasRejected } from '../support/etcdctl.js';
-import type { Output } from './processes.js';
+import { connectionFlags, type EtcdctlResult, runEtcdctl } from '../support/etcdctl.js';
 import type { Site } from './site.js';
 
 /** Files and addresses with which a client connects. */
@@ -13,47 +12,20 @@ export interface Credentials {
   readonly login?: string;
 }
 
-/** `denied`: by RBAC. `rejected`: in the TLS handshake, by either side. `unavailable`: no response in time. */
-export type Outcome = 'allowed' | 'denied' | 'rejected' | 'unavailable';
-
-export interface Response extends Output {
-  readonly outcome: Outcome;
-}
-
-const deniedPattern =
-  /etcdserver: (permission denied|user name not found|user name is empty|authentication failed)|authentication failed, password was given/;
-
-function outcomeOf({ code, stderr }: Output): Outcome {
-  if (code === 0) return 'allowed';
-  if (deniedPattern.test(stderr)) return 'denied';
-  return wasRejected(stderr) ? 'rejected' : 'unavailable';
-}
-
-export const credentialFlags = ({ ca, certificate, key, endpoints }: Credentials): string[] => [
-  `--endpoints=${endpoints.join(',')}`,
-  `--cacert=${ca}`,
-  `--cert=${certificate}`,
-  `--key=${key}`,
-];
+export const credentialFlags = (credentials: Credentials): string[] =>
+  connectionFlags({ ...credentials, cert: credentials.certificate });
 
 /** Sends one request on a new connection. */
-export async function etcdctl(
+export function etcdctl(
   site: Pick<Site, 'onAdminMachine'>,
   credentials: Credentials,
   args: readonly string[],
   timeoutSeconds = 2,
-): Promise<Response> {
-  const flags = [
-    '--debug',
-    ...credentialFlags(credentials),
-    `--dial-timeout=${timeoutSeconds}s`,
-    `--command-timeout=${timeoutSeconds}s`,
-  ];
-  const output = await runUnlessRejected(...site.onAdminMachine('etcdctl', ...flags, ...args), {
-    ETCDCTL_API: '3',
-    ETCDCTL_USER: credentials.login,
-  });
-  return { ...output, outcome: outcomeOf(output) };
+): Promise<EtcdctlResult> {
+  return runEtcdctl(
+    { ...credentials, cert: credentials.certificate, on: site.onAdminMachine, timeoutSeconds },
+    ...args,
+  );
 }
 
 /** Enough for an election on a busy machine. */
@@ -64,8 +36,8 @@ export async function etcdctlWithRetries(
   site: Pick<Site, 'onAdminMachine'>,
   credentials: Credentials,
   args: readonly string[],
-): Promise<Response> {
-  let previous: Response | undefined;
+): Promise<EtcdctlResult> {
+  let previous: EtcdctlResult | undefined;
   for (const timeout of timeoutsSeconds) {
     const response = await etcdctl(site, credentials, args, timeout);
     const { outcome } = response;
@@ -74,10 +46,10 @@ export async function etcdctlWithRetries(
     if (outcome === 'rejected') await delay(500);
     previous = response;
   }
-  return previous as Response;
+  return previous as EtcdctlResult;
 }
 
-export function describeResponse({ outcome, stderr }: Response): string {
+export function describeResponse({ outcome, stderr }: EtcdctlResult): string {
   const reason = /Err: (.*)/.exec(stderr)?.[1] ?? /^Error: (.*)/m.exec(stderr)?.[1];
   return reason === undefined || outcome === 'allowed' ? outcome : `${outcome} (${reason})`;
 }

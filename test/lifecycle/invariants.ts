@@ -3,9 +3,10 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Outcome } from '../support/etcdctl.js';
 import { type Clients, credentialsOf, type EndedKit, type Kit } from './clients.js';
 import { checkConvergence } from './convergence.js';
-import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries, type Outcome } from './etcdctl.js';
+import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries } from './etcdctl.js';
 import { mayWrite } from './model.js';
 import { checkReports } from './reports.js';
 import { allChecks, type Invariant, Violation } from './violation.js';
@@ -81,14 +82,25 @@ async function* certificatesFor(world: World, kit: EndedKit, own: Credentials): 
   if (fits) yield inDir;
 }
 
-/** No member serves a kit whose access has ended. Its holder knows the present endpoints and CA. */
-async function checkEnded(world: World, kit: EndedKit): Promise<void> {
+async function readWithEndedKit({ site }: World, credentials: Credentials, mayBeDown: boolean) {
+  const request = ['get', '/app/'];
+  const response = await etcdctl(site, credentials, request, 1);
+  if (response.outcome !== 'unavailable') return response;
+  return mayBeDown ? etcdctl(site, credentials, request, 4) : etcdctlWithRetries(site, credentials, request);
+}
+
+/**
+ * Members deny or reject a kit whose access has ended. Its holder knows the present endpoints and CA.
+ * A failed command may leave the cluster down: the proof is then left to the check at the end of the step.
+ */
+async function checkEnded(world: World, kit: EndedKit, { mayBeDown = false } = {}): Promise<void> {
   const { ca, endpoints } = await world.rootCredentials();
   const own = await credentialsOf(kit);
   for await (const certificate of certificatesFor(world, kit, own)) {
     const credentials = { ca, endpoints, certificate, key: own.key };
-    let response = await etcdctl(world.site, credentials, ['get', '/app/'], 1);
-    if (response.outcome === 'unavailable') response = await etcdctl(world.site, credentials, ['get', '/app/'], 4);
+    const response = await readWithEndedKit(world, credentials, mayBeDown);
+    if (response.outcome === 'unavailable' && !mayBeDown)
+      throw new Violation('honesty', `a former kit of ${kit.user} is not refused, but ${describeResponse(response)}`);
     if (response.outcome !== 'allowed') continue;
     const why = kit.endedWith === 'ca' ? 'its CA was replaced' : 'the user was removed or revoked';
     const what = `a kit of ${kit.invited ? 'the invited ' : ''}${kit.user} works, although ${why}`;
@@ -146,7 +158,7 @@ export async function checkNotRejected(world: World, when: string): Promise<void
 export const checkAfterFailure = (world: World): Promise<void> =>
   allChecks([
     checkNotRejected(world, 'after a failed command'),
-    ...world.clients.ended.map((kit) => checkEnded(world, kit)),
+    ...world.clients.ended.map((kit) => checkEnded(world, kit, { mayBeDown: true })),
   ]);
 
 /** Each takes three seconds. Together they allow for an election or a member's restart on a busy machine. */

@@ -4,10 +4,11 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { type Issued, type KeyType, writeKeyPair } from '#pki';
+import { etcdctlFor, etcdctlWith, runEtcdctl } from '../support/etcdctl.js';
 import { freePort } from '../support/ports.js';
 import { judge } from '../support/required-tools.js';
 import { startServing } from './handshakes.js';
-import { ask, type Bench, bench } from './setting.js';
+import { type Bench, bench } from './setting.js';
 
 const etcd = judge('etcd', 'etcdctl');
 
@@ -59,7 +60,7 @@ function askGateway(endpoint: string, ca: string, { chainPem, keyPem }: Issued):
 }
 
 async function healthy(flags: readonly string[], deadline: number): Promise<string> {
-  const answer = await ask('etcdctl', ...flags, 'endpoint', 'health');
+  const answer = await etcdctlWith(flags)('endpoint', 'health');
   const good = answer.match(/is healthy/g)?.length === 2;
   return good || Date.now() > deadline ? answer : healthy(flags, deadline);
 }
@@ -83,12 +84,11 @@ for (const keyType of ['ecdsa-p256', 'ed25519', 'rsa-2048'] satisfies KeyType[])
       const flags = ['--endpoints', endpoints.join(), '--cacert', setting.ca];
       const asApp = [...flags, '--cert', setting.path('app.crt'), '--key', setting.path('app.key')];
       t.is((await healthy(asApp, Date.now() + 30_000)).match(/is healthy/g)?.length, 2);
-      t.is(await ask('etcdctl', ...asApp, 'put', '/app/x', 'certified'), 'OK\n');
+      t.is(await etcdctlWith(asApp)('put', '/app/x', 'certified'), 'OK\n');
       for (const endpoint of endpoints) {
         t.regex(await askGateway(endpoint, setting.authority.certificate.pem, app), /"value":"Y2VydGlmaWVk"/);
       }
-      const stranger = await ask('etcdctl', ...flags, '--command-timeout', '1s', 'get', '/app/x');
-      t.notRegex(stranger, /certified/);
+      t.like(await runEtcdctl({ flags }, 'get', '/app/x'), { outcome: 'rejected', stdout: '' });
     },
   );
 }
@@ -118,8 +118,8 @@ etcd.test(
     };
     const own = await setting.write('proxy1', { profile: 'proxy-client', commonName: '', names: ['proxy1.example'] });
     const { address } = await startProxy(own.certificate, own.key);
-    const retryUntil = ['--command-timeout=30s', '--dial-timeout=30s'];
-    t.is(await ask('etcdctl', `--endpoints=http://${address}`, ...retryUntil, 'put', 'x', 'through the proxy'), 'OK\n');
+    const viaProxy = etcdctlFor({ endpoints: [`http://${address}`], timeoutSeconds: 30 });
+    t.is(await viaProxy('put', 'x', 'through the proxy'), 'OK\n');
     const named = await setting.write('app', { profile: 'client', commonName: 'app', names: [] });
     const refused = await startProxy(named.certificate, named.key);
     const said = text(refused.child.stderr);

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { findInPath } from '../../wizard/util/find-in-path.js';
+import { etcdctlFor, kitIn } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { opensslFiles } from '../support/hand-made-etcd.js';
-import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { type Admin, adminIn } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
@@ -50,11 +50,7 @@ async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<Set
   const { done } = owner;
   const at = (name: string): string => join(made, name);
   const endpoints = servers.map(({ address }) => `https://${address}:2379`).join(',');
-  const etcdctl = async (...words: readonly string[]): Promise<string> => {
-    const asRoot = ['--cacert', at('ca.crt'), '--cert', at('root.crt'), '--key', at('root.key')];
-    const command = admin('env', 'ETCDCTL_API=3', 'etcdctl', '--endpoints', endpoints, ...asRoot, ...words);
-    return (await execute(...command)).stdout;
-  };
+  const etcdctl = etcdctlFor({ ...kitIn(made, 'root'), endpoints: [endpoints], on: admin });
   await etcdctl('role', 'add', 'writer');
   await etcdctl('role', 'grant-permission', 'writer', '--prefix', 'readwrite', '/app/');
   for (const [user, role] of [

@@ -135,7 +135,7 @@ async function oldCopiesAreRefused(site: Site): Promise<void> {
   // The newest copy is lost.
   t.regex(await old.done('deploy', '--recover', '--yes'), /imported 1 revocation[\s\S]*quorate user remove eve/);
   await old.done('deploy', '--yes');
-  t.is(await eve('--dial-timeout=1s', '--command-timeout=1s', 'put', '/app/x', 'back'), 'refused');
+  t.is(await eve('put', '/app/x', 'back'), 'refused');
   await old.done('user', 'remove', 'eve', '--yes');
   t.regex(await refused(t, admin, 'bootstrap'), outdated);
   site.admin = old;

@@ -170,7 +170,9 @@ onServersWith('nft').serial(
     for (const host of hosts) {
       const [update = ''] =
         new RegExp(`member update \\w+ --peer-urls=https://${peerAddress(host)}:2380`).exec(stderr) ?? t.fail(stderr);
-      await until('the member is updated', async () => (await root(...update.split(' '))) !== 'refused');
+      await until('the member is updated', async () =>
+        (await root(...update.split(' '))).includes('updated in cluster'),
+      );
       await install(host);
       await until('the cluster is healthy', async () => (await admin.quorate('status')).code === 0);
     }

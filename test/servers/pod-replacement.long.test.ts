@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { execute } from '../support/programs.js';
+import { etcdctlFor } from '../support/etcdctl.js';
 import { startKubelets } from './node.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
@@ -16,16 +16,15 @@ onKubelet.test('running members of three static pods are replaced five times in 
   const plan = `version: 1\ncluster: { name: demo, run: static-pod }\nmembers: [${members.join(', ')}]\n`;
   await writeFile(join(dir, 'quorate.yaml'), plan);
   await done('deploy', '--yes');
-  const etcdctl = async (words: string): Promise<string> =>
-    (await execute(...network.admin('sh', '-c', `. ${dir}/users/root/root.env; etcdctl ${words}`))).stdout;
-  await etcdctl('put kept yes');
+  const etcdctl = etcdctlFor({ kit: { folder: join(dir, 'users/root'), name: 'root' }, on: network.admin });
+  await etcdctl('put', 'kept', 'yes');
   const ids = new Set<string>();
   for (const name of ['m2', 'm2', 'm1', 'm3', 'm2']) {
     await done('member', 'replace', name, '--yes');
-    const voters = (await etcdctl('member list')).match(/^\w+(?=, started, .*, false$)/gm) ?? [];
+    const voters = (await etcdctl('member', 'list')).match(/^\w+(?=, started, .*, false$)/gm) ?? [];
     t.is(voters.length, 3);
     for (const id of voters) ids.add(id);
   }
   t.is(ids.size, 7);
-  t.is(await etcdctl('get kept'), 'kept\nyes\n');
+  t.is(await etcdctl('get', 'kept'), 'kept\nyes\n');
 });

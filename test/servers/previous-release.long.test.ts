@@ -5,6 +5,7 @@ import type { ExecutionContext } from 'ava';
 import { engineNames } from '../../wizard/plan/values.js';
 import { version } from '../../wizard/version.js';
 import { memberFiles } from '../../wizard/workspace/layout.js';
+import { showsRefusal } from '../support/etcdctl.js';
 import { keyTypesIn, keyTypesOfText } from '../support/keys.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
@@ -12,6 +13,11 @@ import { enginesOr } from '../support/size.js';
 import { adminAt, adminOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
+
+function expectRefusal(error: Error): string {
+  if (!showsRefusal(error.message)) throw error;
+  return 'rejected\n';
+}
 
 /** Installs or updates Quorate on the administrator's own machine, which needs systemd for the timer. */
 async function install(t: ExecutionContext, booted: Servers<4>, machine: Server, bin: string): Promise<void> {
@@ -39,9 +45,11 @@ async function bootSite(t: ExecutionContext, engine: string) {
     await machine.run(`CODE='${code}' quorate join '${link}' --code-env CODE --out ${name}`);
   };
   const putAs = (name: string): Promise<string> =>
-    machine.run(
-      `./etcdctl --endpoints ${h1.address}:2379 --cacert ${name}/ca.crt --cert ${name}/${name}.crt --key ${name}/${name}.key put /app/${name} 1 || echo rejected`,
-    );
+    machine
+      .run(
+        `./etcdctl --debug --endpoints ${h1.address}:2379 --cacert ${name}/ca.crt --cert ${name}/${name}.crt --key ${name}/${name}.key put /app/${name} 1`,
+      )
+      .catch(expectRefusal);
   return { booted, hosts, machine, dir, quorate, runTimer, onboard, putAs };
 }
 
@@ -230,7 +238,9 @@ for (const engine of engineNames)
       for (const kit of ['old-invited/invited', 'old/app/app']) {
         const files = `--cacert invited/ca.crt --cert ${kit}.crt --key ${kit}.key`;
         t.is(
-          await machine.run(`./etcdctl --endpoints ${host.address}:2379 ${files} get /app/a || echo rejected`),
+          await machine
+            .run(`./etcdctl --debug --endpoints ${host.address}:2379 ${files} get /app/a`)
+            .catch(expectRefusal),
           'rejected\n',
         );
       }

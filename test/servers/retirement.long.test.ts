@@ -1,5 +1,6 @@
 import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { showsRefusal } from '../support/etcdctl.js';
 import { codeBlocks } from '../support/markdown.js';
 import { choose } from '../support/tmux.js';
 import { bootServers, onServersWith, type Server } from './servers.js';
@@ -30,14 +31,14 @@ onServersWith('tmux').test('after the installation of the guide, one confirmatio
   await cp(join(retired?.disk ?? '', 'etc/quorate'), join(laptop.disk, 'root/old'), { recursive: true });
   const writeAsHost = ({ address }: Server): Promise<string> =>
     laptop.run(
-      `cd old && etcdctl --endpoints https://${address}:2379 --cacert ca.crt --cert admin.crt --key admin.key put a 1`,
+      `cd old && etcdctl --debug --endpoints https://${address}:2379 --cacert ca.crt --cert admin.crt --key admin.key put a 1`,
     );
   for (const host of hosts) await writeAsHost(host);
 
   await shell.start(`quorate member remove m${at + 1}`);
   await shell.reply(/\(y\/N\)/, 'y');
   t.regex(await shell.ends(), /backups in \/var\/backups\/quorate stay on its host/);
-  for (const host of hosts) await t.throwsAsync(writeAsHost(host));
+  for (const host of hosts) await t.throwsAsync(writeAsHost(host), { message: showsRefusal });
   for (const host of hosts) {
     await host.run('rm /var/backups/quorate/*.db');
     t.regex(await backUp(host), /\.db/);

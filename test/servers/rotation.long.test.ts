@@ -1,8 +1,8 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isAllowed } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.js';
-import { execute } from '../support/programs.js';
 import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { adminOf, programOf } from './quorate.js';
@@ -21,14 +21,11 @@ for (const engine of enginesOr('etcd'))
         return kitIn(folder, user);
       };
       /** The number of members through which etcdctl can write. */
-      const writable = async ({ ca, cert, key }: KitCopy): Promise<number> => {
-        const files = [`--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`];
+      const writable = async (kit: KitCopy): Promise<number> => {
         const puts = servers.map(({ address }) =>
-          execute(
-            ...machines.admin('etcdctl', `--endpoints=https://${address}:2379`, ...files, 'put', '/app/key', 'value'),
-          ),
+          isAllowed({ ...kit, endpoints: [`https://${address}:2379`], on: machines.admin }, 'put', '/app/key', 'value'),
         );
-        return (await Promise.allSettled(puts)).filter(({ status }) => status === 'fulfilled').length;
+        return (await Promise.all(puts)).filter(Boolean).length;
       };
       await done('deploy', '--yes', ...programOf(engine));
       const [oldApp, oldRoot] = [await copyKit('app'), await copyKit('root')];
@@ -44,7 +41,7 @@ for (const engine of enginesOr('etcd'))
       await servers[2].stop();
       t.is((await quorate('cert', 'rotate-ca', '--finish')).code, 1);
       await servers[2].boot();
-      await until('all members accept the old kit', async () => (await writable(oldApp)) === 3);
+      await until('all members accept the old kit', async () => (await writable(oldApp).catch(() => 0)) === 3);
 
       await done('cert', 'rotate-ca', '--finish');
       t.deepEqual(await Promise.all([newRoot, oldRoot, newApp].map(writable)), [3, 0, 0]);

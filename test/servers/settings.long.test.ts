@@ -45,7 +45,7 @@ for (const engine of enginesOr('included'))
     await main.done('cert', 'renew', '--all', '--yes');
     t.is(await app('put', '/app/large', large), 'OK');
     await underLoad(t, booted, main.dir, async () => void (await main.done(...deploy)));
-    t.is(await app('put', '/app/large', large), 'refused');
+    t.regex(await app('put', '/app/large', large), /request is too large/);
 
     await main.done('deploy', '--remove', '--data', '--yes');
     await h1.run(`systemctl restart ${service}-events`);

@@ -2,6 +2,7 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
+import { kitIn, runEtcdctl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { type Admin, adminAt, adminIn } from './quorate.js';
@@ -41,21 +42,23 @@ export async function copyOf(t: ExecutionContext, network: Network, { dir }: Adm
   return adminAt(t, network, copy);
 }
 
-/** Runs etcdctl against the first server with a copy of the user's kit. Resolves to its output, or to `refused`. */
+/**
+ * Runs etcdctl against the first server with a copy of the user's kit. Resolves to its output, to `refused` if it is
+ * denied or rejected, or else to `failed: ` and its log.
+ */
 export async function clientOf(t: ExecutionContext, network: Network, { dir }: Pick<Admin, 'dir'>, user: string) {
   const kit = temporaryFolder(t);
   await execute('cp', ['-a', `${dir}/users/${user}/.`, kit]);
-  const flags = [
-    `--endpoints=https://${network.servers[0]?.address}:2379`,
-    `--cacert=${kit}/ca.crt`,
-    `--cert=${kit}/${user}.crt`,
-    `--key=${kit}/${user}.key`,
-  ];
-  return (...args: readonly string[]): Promise<string> =>
-    execute(...network.admin('etcdctl', ...flags, ...args)).then(
-      ({ stdout }) => stdout.trim(),
-      () => 'refused',
-    );
+  const options = {
+    ...kitIn(kit, user),
+    endpoints: [`https://${network.servers[0]?.address}:2379`],
+    on: network.admin,
+  };
+  return async (...args: readonly string[]): Promise<string> => {
+    const { outcome, stdout, stderr } = await runEtcdctl(options, ...args);
+    if (outcome === 'unavailable') return `failed: ${stderr}`;
+    return outcome === 'allowed' ? stdout.trim() : 'refused';
+  };
 }
 
 /** Writes the installer of m1, and copies it to /root/NAME on the server. */

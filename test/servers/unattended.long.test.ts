@@ -4,6 +4,7 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { serviceName } from '../../wizard/plan/plan.js';
+import { showsRefusal } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
@@ -87,6 +88,6 @@ for (const engine of enginesOr('etcd'))
     t.regex(status, /renewed root's client kit/);
     t.regex(status, /warning: .*CA.* expires .*rotate-ca/s);
     await run('quorate user remove ann --yes');
-    await t.throwsAsync(run(`${asAnn} get /app/day`));
+    await t.throwsAsync(run(`${asAnn} --debug get /app/day`), { message: showsRefusal });
     t.is(await succeeds(`${asApp} put /app/day last`), 'OK\n');
   });

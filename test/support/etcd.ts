@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
 import type { TestAuthority } from './certificates.js';
+import { offlineEtcdctl } from './etcdctl.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
-import { execute } from './programs.js';
 
 async function tlsFlags(folder: string, authority: TestAuthority): Promise<string[]> {
   const { ca, cert, key } = await authority.server();
@@ -48,7 +48,7 @@ export async function startEtcd(
     '--initial-cluster',
     `judge=${peer}`,
   ];
-  if (snapshot !== undefined) await execute('etcdctl', ['snapshot', 'restore', snapshot, ...identity]);
+  if (snapshot !== undefined) await offlineEtcdctl('snapshot', 'restore', snapshot, ...identity);
   const flags = [
     ...identity,
     '--log-level',

@@ -1,51 +1,159 @@
-// etcdctl retries a rejected handshake, and then reports a timeout. Its debug log shows the rejection at once.
-
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { cpSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { TestCluster } from './local-cluster.js';
+
+type CommandLine = readonly [program: string, args: readonly string[]];
+
+export interface EtcdctlOptions {
+  readonly endpoints?: readonly string[];
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  /** Takes the endpoints and files from the kit's `NAME.env` instead. */
+  readonly kit?: { readonly folder: string; readonly name: string };
+  /** `NAME:PASSWORD`, which takes precedence over the certificate's name. */
+  readonly login?: string | undefined;
+  readonly flags?: readonly string[];
+  /** Wraps the command line, for example to run it on the admin's machine. */
+  readonly on?: (program: string, ...args: readonly string[]) => CommandLine;
+  readonly binary?: string;
+  /** For connecting, and again for the request. The default is 20. */
+  readonly timeoutSeconds?: number;
+  /** If false, etcdctl retries a rejected handshake until its timeout, and stderr has no debug log. */
+  readonly detectRejection?: boolean;
+}
+
+/** `denied`: by the store. `rejected`: in the TLS handshake, by either side. `unavailable`: a timeout or any other error. */
+export type Outcome = 'allowed' | 'denied' | 'rejected' | 'unavailable';
 
 export interface EtcdctlResult {
-  /** null if it was ended because of a rejection. */
-  readonly code: number | null;
+  readonly outcome: Outcome;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Longer than any time limit that etcdctl is given. */
-const timeoutMs = 300_000;
+const denial =
+  /etcdserver: (permission denied|user name not found|user name is empty|authentication failed)|authentication failed, password was given/;
 
-const count = (pattern: RegExp, log: string): number => log.match(pattern)?.length ?? 0;
+// etcdctl retries a rejected handshake, and then reports a timeout. Only gRPC's debug log shows the difference.
+const handshakeFailed = /failed to connect to .* Err: (?!.*(while dialing|context|timeout|timed out)).*Reconnecting/;
+/** With TLS 1.3 or a revocation list, the member closes the connection after the client's handshake is complete. */
+const closedAfterHandshake = /loopyWriter\.run returning/;
+const acceptedOrSilent = /Connectivity change to READY|didn't receive server preface in time/;
+const allEndpointsFailed = 'Channel Connectivity change to TRANSIENT_FAILURE';
+const closedByClient = 'Channel Connectivity change to SHUTDOWN';
 
-/** With TLS 1.3, a rejected certificate shows only as a connection that fails after it was established. */
-export function wasRejected(log: string): boolean {
-  if (log.includes('Connectivity change to READY')) return false;
-  // Warnings are logged twice.
-  const unreachable = count(/Error while dialing/g, log) / 2;
-  return count(/Subchannel Connectivity change to TRANSIENT_FAILURE/g, log) > unreachable;
+function wasRejected(log: string): boolean {
+  const [whileOpen = ''] = log.split(closedByClient);
+  return !acceptedOrSilent.test(log) && (handshakeFailed.test(log) || closedAfterHandshake.test(whileOpen));
 }
 
-const hasTriedAllEndpoints = (log: string): boolean => log.includes('Channel Connectivity change to TRANSIENT_FAILURE');
+/** Whether the stderr of a failed `etcdctl --debug` shows a denial or a rejection. */
+export const showsRefusal = (log: string): boolean => denial.test(log) || wasRejected(log);
 
-/** Runs a command that becomes `etcdctl --debug`, and ends it as soon as its handshakes have been rejected. */
-export async function runUnlessRejected(
-  program: string,
-  args: readonly string[],
-  environment: NodeJS.ProcessEnv = {},
-): Promise<EtcdctlResult> {
-  const env = { ...process.env, ...environment };
-  const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'], timeout: timeoutMs });
-  let stderr = '';
-  child.stderr.on('data', (chunk) => {
-    stderr += chunk;
-    if (hasTriedAllEndpoints(stderr) && wasRejected(stderr)) child.kill();
+function outcomeOf(code: number | null, log: string): Outcome {
+  if (code === 0) return 'allowed';
+  if (denial.test(log)) return 'denied';
+  return wasRejected(log) ? 'rejected' : 'unavailable';
+}
+
+export const connectionFlags = ({ endpoints, ca, cert, key }: EtcdctlOptions): string[] =>
+  Object.entries({ endpoints: endpoints?.join(), cacert: ca, cert, key }).flatMap(([flag, value]) =>
+    value === undefined ? [] : `--${flag}=${value}`,
+  );
+
+function commandLine(options: EtcdctlOptions, args: readonly string[]): CommandLine {
+  const { kit, flags = [], binary = 'etcdctl', timeoutSeconds = 20, detectRejection = true } = options;
+  const { on = (program, ...words): CommandLine => [program, words] } = options;
+  const timeouts = [`--dial-timeout=${timeoutSeconds}s`, `--command-timeout=${timeoutSeconds}s`];
+  const words = [`--debug=${detectRejection}`, ...timeouts, ...connectionFlags(options), ...flags, ...args];
+  if (kit === undefined) return on(binary, ...words);
+  return on('sh', '-c', 'cd "$0" && . "./$1.env" && shift && exec "$@"', kit.folder, kit.name, binary, ...words);
+}
+
+/** For commands that ignore etcdctl's own timeouts, such as `watch` and `lock`. */
+const killAfterMs = 150_000;
+
+/** Runs etcdctl once, on a new connection. Stops it as soon as its handshakes have been rejected. */
+export async function runEtcdctl(options: EtcdctlOptions, ...args: readonly string[]): Promise<EtcdctlResult> {
+  const child = spawn(...commandLine(options, args), {
+    env: { ...process.env, ETCDCTL_USER: options.login },
+    stdio: ['ignore', 'pipe', 'pipe'],
+    // With `on`, etcdctl may be a child of this process, so the whole group is killed.
+    detached: true,
   });
-  const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
-  return { code, stdout, stderr };
+  const kill = (): void => {
+    if (child.pid !== undefined && (child.exitCode ?? child.signalCode) === null) process.kill(-child.pid, 'SIGKILL');
+  };
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (chunk) => {
+    stderr += chunk;
+    if (stderr.includes(allEndpointsFailed) && wasRejected(stderr)) kill();
+  });
+  const timer = setTimeout(kill, killAfterMs);
+  try {
+    const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+    return { outcome: outcomeOf(code, stderr), stdout, stderr };
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
-/** Whether etcdctl can write a key with the settings of a kit, on a new connection. */
-export async function kitWrites(folder: string, name: string, key: string, seconds = 20): Promise<boolean> {
-  const put = `etcdctl --debug --dial-timeout=${seconds}s --command-timeout=${seconds}s put ${key} 1`;
-  const { code } = await runUnlessRejected('sh', ['-c', `cd ${folder} && . ./${name}.env && exec ${put}`]);
-  return code === 0;
+/** False if the request is denied or rejected. @throws after a timeout or any other error, which proves neither */
+export async function isAllowed(options: EtcdctlOptions, ...args: readonly string[]): Promise<boolean> {
+  const { outcome, stderr } = await runEtcdctl(options, ...args);
+  if (outcome === 'unavailable') throw new Error(`etcdctl ${args.join(' ')} is neither allowed nor refused: ${stderr}`);
+  return outcome === 'allowed';
 }
+
+export type Etcdctl = (...args: readonly string[]) => Promise<string>;
+
+/** For commands that have to succeed: returns stdout, or throws with stderr. */
+export const etcdctlFor =
+  (options: EtcdctlOptions): Etcdctl =>
+  async (...args) => {
+    const { outcome, stdout, stderr } = await runEtcdctl({ ...options, detectRejection: false }, ...args);
+    if (outcome !== 'allowed') throw new Error(`etcdctl ${args.join(' ')} failed: ${stderr}`);
+    return stdout;
+  };
+
+/** For commands that need no member, such as `snapshot status`. */
+export const offlineEtcdctl = etcdctlFor({});
+
+/** For commands that may fail: returns stdout and stderr. */
+export const etcdctlWith =
+  (flags: readonly string[]): Etcdctl =>
+  async (...args) => {
+    const { stdout, stderr } = await runEtcdctl({ flags, detectRejection: false }, ...args);
+    return stdout + stderr;
+  };
+
+export const kitIn = (folder: string, name: string) => ({
+  ca: join(folder, 'ca.crt'),
+  cert: join(folder, `${name}.crt`),
+  key: join(folder, `${name}.key`),
+});
+
+type Cluster = Pick<TestCluster, 'at' | 'members'>;
+
+/** Connects to a member on this machine with these files. */
+export const atPort = (port: number | undefined, files: EtcdctlOptions): EtcdctlOptions => ({
+  ...files,
+  endpoints: [`https://127.0.0.1:${port}`],
+});
+
+/** Connects with the user's files in DIR, by default to the first member. */
+export const asUser = (cluster: Cluster, user: string, port = cluster.members[0]?.clientPort): EtcdctlOptions =>
+  atPort(port, kitIn(cluster.at(`users/${user}`), user));
+
+/** The flags for the first member, with a copy of the user's kit. */
+export function kitFlags(cluster: Cluster, user: string): readonly string[] {
+  const copy = mkdtempSync(cluster.at('../kit-'));
+  cpSync(cluster.at(`users/${user}`), copy, { recursive: true });
+  return connectionFlags(atPort(cluster.members[0]?.clientPort, kitIn(copy, user)));
+}
+
+export const etcdctlAs = (cluster: Cluster, user: string): Etcdctl => etcdctlWith(kitFlags(cluster, user));

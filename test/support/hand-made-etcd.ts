@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { etcdctlFor } from './etcdctl.js';
 import { temporaryFolder } from './folders.js';
 import { freePorts } from './ports.js';
 import { execute } from './programs.js';
@@ -87,12 +88,7 @@ export async function handMadeEtcd(t: ExecutionContext, { asks }: HandMadeOption
   const asRoot = ['--cacert', 'ca.crt', '--cert', 'root.crt', '--key', 'root.key'].map((word) =>
     word.startsWith('--') ? word : join(folder, word),
   );
-  const etcdctl = async (...args: readonly string[]): Promise<string> => {
-    const { stdout } = await execute('etcdctl', ['--endpoints', endpoints.join(','), ...asRoot, ...args], {
-      env: { ...process.env, ETCDCTL_API: '3' },
-    });
-    return stdout;
-  };
+  const etcdctl = etcdctlFor({ endpoints, flags: asRoot });
   await etcdctl('endpoint', 'health', '--command-timeout=30s');
   return { folder, endpoints, asRoot, etcdctl, stop };
 }

@@ -1,8 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { runUnlessRejected } from './etcdctl.js';
+import { atPort, isAllowed, kitIn } from './etcdctl.js';
 import type { TestCluster } from './local-cluster.js';
 import { execute } from './programs.js';
 import type { Ended } from './quorate.js';
@@ -14,11 +13,7 @@ export interface KitCopy {
   readonly key: string;
 }
 
-export const kitIn = (folder: string, name: string): KitCopy => ({
-  ca: join(folder, 'ca.crt'),
-  cert: join(folder, `${name}.crt`),
-  key: join(folder, `${name}.key`),
-});
+export { kitIn };
 
 /** Copies a folder of DIR, as an operator does who hands it out. @returns the copy */
 export function copyOut(cluster: Pick<TestCluster, 'at'>, path: string): string {
@@ -29,23 +24,14 @@ export function copyOut(cluster: Pick<TestCluster, 'at'>, path: string): string 
 
 export const copyKit = (cluster: TestCluster, user: string): KitCopy => kitIn(copyOut(cluster, `users/${user}`), user);
 
-/** Whether etcdctl can write through every member, on new connections. */
+/** Whether etcdctl can write through every member, on new connections. @throws if one is unavailable */
 export async function canWrite(
   { members }: Pick<TestCluster, 'members'>,
-  { ca, cert, key }: KitCopy,
-  environment: NodeJS.ProcessEnv = {},
+  kit: KitCopy,
+  login?: string,
 ): Promise<boolean> {
-  for (const { clientPort } of members) {
-    const connection = [
-      `--endpoints=https://127.0.0.1:${clientPort}`,
-      `--cacert=${ca}`,
-      `--cert=${cert}`,
-      `--key=${key}`,
-    ];
-    const args = [...connection, '--debug', '--dial-timeout=4s', '--command-timeout=4s', 'put', '/app/key', 'value'];
-    const { code } = await runUnlessRejected('etcdctl', args, environment);
-    if (code !== 0) return false;
-  }
+  for (const { clientPort } of members)
+    if (!(await isAllowed({ ...atPort(clientPort, kit), login }, 'put', '/app/key', 'value'))) return false;
   return true;
 }
 

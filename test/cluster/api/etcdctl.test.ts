@@ -2,17 +2,15 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type TestAuthority, testAuthority } from '../../support/certificates.js';
+import { type Etcdctl, etcdctlFor } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 import { startMember } from './member.js';
 
 const etcdctl = judge('etcdctl');
 
-type Etcdctl = (...args: string[]) => Promise<string>;
-
 /** etcdctl as this user, over mutual TLS; gives what it prints, or throws with what it says. */
-async function etcdctlAs(
+async function clientOf(
   t: ExecutionContext,
   name: string,
   endpoint: string,
@@ -22,21 +20,13 @@ async function etcdctlAs(
   const { ca, cert, key } = await authority.client(name);
   const files = { ca: join(folder, 'ca.crt'), cert: join(folder, 'user.crt'), key: join(folder, 'user.key') };
   await Promise.all([writeFile(files.ca, ca), writeFile(files.cert, cert), writeFile(files.key, key)]);
-  const env = {
-    PATH: process.env.PATH,
-    ETCDCTL_API: '3',
-    ETCDCTL_ENDPOINTS: endpoint,
-    ETCDCTL_CACERT: files.ca,
-    ETCDCTL_CERT: files.cert,
-    ETCDCTL_KEY: files.key,
-  };
-  return async (...args) => (await execute('etcdctl', args, { env })).stdout;
+  return etcdctlFor({ ...files, endpoints: [endpoint] });
 }
 
 async function secured(t: ExecutionContext) {
   const authority = await testAuthority(t);
   const { endpoint } = await startMember(t, authority);
-  return { root: await etcdctlAs(t, 'root', endpoint, authority), app: await etcdctlAs(t, 'app', endpoint, authority) };
+  return { root: await clientOf(t, 'root', endpoint, authority), app: await clientOf(t, 'app', endpoint, authority) };
 }
 
 etcdctl.test('etcdctl puts, gets by prefix, counts, deletes and compacts', async (t) => {

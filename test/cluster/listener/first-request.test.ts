@@ -7,8 +7,8 @@ import { parseAddress } from '../../../cluster/address.js';
 import { Listener } from '../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
+import { etcdctlFor } from '../../support/etcdctl.js';
 import { fc } from '../../support/fast-check.js';
-import { execute } from '../../support/programs.js';
 import { frame, preface, rawConnection } from '../../support/raw-http2.js';
 import { judge } from '../../support/required-tools.js';
 import { startFront } from '../api/http/front.js';
@@ -200,9 +200,9 @@ test('whatever follows over TLS, other clients are not affected', survivesAnyOpe
 
 judge('etcdctl').test('etcdctl can use single members by their URLs', async (t) => {
   const { url: endpoint } = await startFront(t);
-  const env = { ...process.env, ETCDCTL_API: '3' };
+  const etcdctl = etcdctlFor({ endpoints: [endpoint] });
   for (const words of [['endpoint', 'status'], ['endpoint', 'hashkv'], ['defrag']]) {
-    const { stdout } = await execute('etcdctl', [`--endpoints=${endpoint}`, ...words], { env });
+    const stdout = await etcdctl(...words);
     t.true(stdout.includes(endpoint), stdout);
   }
 });

@@ -12,9 +12,9 @@ import { revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { snapshotStatus } from '../../../cluster/snapshots.js';
 import { startEtcd } from '../../support/etcd.js';
+import { etcdctlFor, offlineEtcdctl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
-import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { access, answersOf, history, saved, signedIn } from './history.js';
@@ -86,7 +86,7 @@ etcd.test(
     await play(theirs);
     const expected = await answersOf(theirs);
     const file = join(temporaryFolder(t), 'etcd.db');
-    await execute('etcdctl', ['--endpoints', real.endpoint, 'snapshot', 'save', file]);
+    await etcdctlFor({ endpoints: [real.endpoint] })('snapshot', 'save', file);
     await real.stop();
     const onDisk = join(real.dataFolder, 'member/snap/db');
 
@@ -141,7 +141,7 @@ etcd.test('the status of a snapshot file is the same as in etcdctl', async (t) =
     [member.client(), member.endpoint],
   ] as const) {
     const file = await saved(t, client, endpoint);
-    const { stdout } = await execute('etcdctl', ['snapshot', 'status', file, '-w', 'json']);
+    const stdout = await offlineEtcdctl('snapshot', 'status', file, '-w', 'json');
     const { hash, revision: latest, totalKey, totalSize } = JSON.parse(stdout) as Record<string, number>;
     const status = await snapshotStatus(file);
     t.like(status, { hash, revision: latest, rows: totalKey, size: totalSize, hasDigest: true });

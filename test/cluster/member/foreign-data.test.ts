@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { etcdctlFor } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { execute } from '../../support/programs.js';
@@ -34,10 +35,7 @@ async function place(t: ExecutionContext): Promise<Place> {
     '--initial-advertise-peer-urls',
     peer,
   ];
-  const environment = { ...process.env, ETCDCTL_API: '3' };
-  const etcdctl = async (...args: string[]): Promise<string> =>
-    (await execute('etcdctl', ['--endpoints', client, '--command-timeout=1s', ...args], { env: environment })).stdout;
-  return { flags, etcdctl };
+  return { flags, etcdctl: etcdctlFor({ endpoints: [client], timeoutSeconds: 1 }) };
 }
 
 async function whileRunning(t: ExecutionContext, member: ChildProcess, work: () => Promise<void>): Promise<void> {

@@ -1,6 +1,7 @@
 // What really runs, according to etcdctl, systemd and /proc.
 
 import pRetry from 'p-retry';
+import { kitIn, runEtcdctl } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { Violation } from '../violation.js';
 import type { Host, Hosts } from './hosts.js';
@@ -20,12 +21,17 @@ async function until(what: string, holds: () => Promise<boolean>): Promise<void>
 
 /** Each member whose host is on takes a write. */
 export async function untilHealthy(hosts: Hosts): Promise<void> {
-  const kit = `${hosts.admin.dir}/users/app`;
-  const flags = [`--cacert=${kit}/ca.crt`, `--cert=${kit}/app.crt`, `--key=${kit}/app.key`];
+  const app = { ...kitIn(`${hosts.admin.dir}/users/app`, 'app'), on: hosts.network.admin, timeoutSeconds: 5 };
   for (const { member, server } of hosts.running)
-    await until(`${member} takes a write`, () =>
-      succeeds(hosts, 'etcdctl', ...flags, `--endpoints=https://${server.address}:2379`, 'put', '/app/a', '1'),
-    );
+    await until(`${member} takes a write`, async () => {
+      const { outcome } = await runEtcdctl(
+        { ...app, endpoints: [`https://${server.address}:2379`] },
+        'put',
+        '/app/a',
+        '1',
+      );
+      return outcome === 'allowed';
+    });
 }
 
 /** The members without a process on a running host. etcd exits some time after its data has got another owner. */
@@ -54,12 +60,14 @@ export async function wrongSettings(hosts: Hosts, { server }: Host): Promise<rea
 export const portalResponds = (hosts: Hosts): Promise<boolean> =>
   succeeds(hosts, 'curl', '-sk', '--max-time', '5', `https://${hosts.first.server.address}:8443/healthz`);
 
-/** Whether the first member lets the last removed user connect. A status request needs no user. */
-export async function acceptsLeaver({ leavers }: Hosts): Promise<boolean> {
-  const last = leavers.at(-1);
-  return (
-    last !== undefined && (await last('--command-timeout=1s', '--dial-timeout=1s', 'member', 'list')) !== 'refused'
-  );
+/** Connects to the first member as the last removed user, if there is one. The request needs no permission. */
+const connectAsLeaver = ({ leavers }: Hosts, ...flags: readonly string[]) =>
+  leavers.at(-1)?.(...flags, 'member', 'list');
+
+/** The member may be down, so false does not prove a rejection. */
+export async function acceptsLeaver(hosts: Hosts): Promise<boolean> {
+  const response = await connectAsLeaver(hosts, '--command-timeout=1s', '--dial-timeout=1s');
+  return response !== undefined && response !== 'refused' && !response.startsWith('failed: ');
 }
 
 async function requirePlanInEffect(hosts: Hosts, when: string): Promise<void> {
@@ -74,7 +82,9 @@ async function requirePlanInEffect(hosts: Hosts, when: string): Promise<void> {
 /** The plan is in effect now, and after a power cut on all hosts. */
 export async function requireMatch(hosts: Hosts): Promise<void> {
   await requirePlanInEffect(hosts, 'before the reboot');
-  if (await acceptsLeaver(hosts)) throw new Violation('revocation', 'a removed user still connects');
+  const response = await connectAsLeaver(hosts);
+  if (response !== undefined && response !== 'refused')
+    throw new Violation('revocation', `a removed user is not refused: ${response}`);
   await Promise.all(hosts.all.map(({ server }) => server.stop()));
   await Promise.all(hosts.all.map(({ server }) => server.boot()));
   await requirePlanInEffect(hosts, 'after the reboot');

@@ -1,7 +1,7 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { asUser, etcdctlFor } from '../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 
 /** A cluster that runs, and etcdctl with a kit of it. */
@@ -9,13 +9,8 @@ async function live(t: ExecutionContext, engine: 'included' | 'etcd') {
   const cluster = await appliedCluster(t, { engine });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
-  const etcdctl = async (user: string, ...words: string[]): Promise<string> => {
-    const kit = (end: string): string => cluster.at(`users/${user}/${end}`);
-    const [member] = cluster.members;
-    const tls = [`--cacert=${kit('ca.crt')}`, `--cert=${kit(`${user}.crt`)}`, `--key=${kit(`${user}.key`)}`];
-    const args = [`--endpoints=https://127.0.0.1:${member?.clientPort}`, ...tls, '--command-timeout=60s', ...words];
-    return (await execute('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
-  };
+  const etcdctl = (user: string, ...words: string[]) =>
+    etcdctlFor({ ...asUser(cluster, user), timeoutSeconds: 60 })(...words);
   return { cluster, etcdctl };
 }
 

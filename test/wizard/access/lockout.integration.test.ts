@@ -1,6 +1,7 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { etcdctlWith, succeed } from '../../support/filled-clusters.js';
+import { isAllowed, kitIn } from '../../support/etcdctl.js';
+import { succeed } from '../../support/filled-clusters.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { handMadeEtcd } from '../../support/hand-made-etcd.js';
 import { execute } from '../../support/programs.js';
@@ -24,13 +25,8 @@ judge('etcd', 'etcdctl', 'openssl').test(
     const elsewhere = temporaryFolder(t);
     await issue(folder, 'etcd-client', join(folder, 'client'));
     await issue(folder, 'backup-job', join(elsewhere, 'job'));
-    const apiServer = etcdctlWith([
-      `--endpoints=${endpoints[0]}`,
-      `--cacert=${join(folder, 'ca.crt')}`,
-      `--cert=${join(folder, 'client.crt')}`,
-      `--key=${join(folder, 'client.key')}`,
-    ]);
-    const writes = async (): Promise<boolean> => (await apiServer('put', '/registry/a', '1')) === 'OK\n';
+    const apiServer = { ...kitIn(folder, 'client'), endpoints: endpoints.slice(0, 1) };
+    const writes = () => isAllowed(apiServer, 'put', '/registry/a', '1');
     t.true(await writes());
     const dir = join(folder, 'dir');
     const attempt = (...words: string[]) => runHere([...words, '--dir', dir]);

@@ -1,5 +1,6 @@
 import test from 'ava';
-import { discardData, engines, etcdctlAs, succeed } from '../../support/filled-clusters.js';
+import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.js';
+import { discardData, engines, succeed } from '../../support/filled-clusters.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { writeState } from '../../support/state.js';
@@ -53,7 +54,7 @@ for (const engine of engines) {
     const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
     await run('up', '-d');
     await run('user', 'add', 'dan', '--role', 'root');
-    const dan = etcdctlAs(cluster, 'dan');
+    const dan = { flags: kitFlags(cluster, 'dan') };
     await root('user', 'grant-role', 'app', 'root');
     await root('user', 'add', 'other', '--no-password');
     await run('snapshot', 'save', cluster.at('../saved.db'));
@@ -70,7 +71,7 @@ for (const engine of engines) {
     t.regex(output, /missing from the snapshot: eve$/m);
     t.is(await root('user', 'list'), 'app\neve\nother\nroot\n');
     t.regex(await app('put', '/app/a', '1'), denied);
-    t.not(await dan('put', '/app/a', '1', '--command-timeout=1s'), 'OK\n');
+    t.false(await isAllowed(dan, 'put', '/app/a', '1'));
     t.is(await etcdctlAs(cluster, 'eve')('put', '/app/a', '1'), 'OK\n');
     t.notRegex(await run('up', '-d'), /snapshot/);
   });

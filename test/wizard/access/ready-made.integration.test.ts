@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { etcdctlAs } from '../../support/etcdctl.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 
 /** The example in the documentation. */
@@ -17,25 +16,15 @@ const mayDo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
     const { code, stderr } = await cluster.run(command);
     t.is(code, 0, stderr);
   }
-  const etcdctl = (user: string, ...args: string[]): Promise<string> => {
-    const file = (end: string): string => cluster.at(join('users', user, end));
-    const tls = [`--cacert=${file('ca.crt')}`, `--cert=${file(`${user}.crt`)}`, `--key=${file(`${user}.key`)}`];
-    const endpoint = `--endpoints=https://127.0.0.1:${cluster.members[0]?.clientPort}`;
-    const said = ({ stdout, stderr }: { stdout: string; stderr: string }): string => stdout + stderr;
-    return execute('etcdctl', [endpoint, ...tls, ...args], { env: { ...process.env, ETCDCTL_API: '3' } }).then(
-      said,
-      said,
-    );
-  };
   const refused = /permission denied/;
-  t.regex(await etcdctl('backup', 'put', '/app/x', '1'), /^OK/);
-  t.regex(await etcdctl('backup', 'snapshot', 'save', cluster.at('backup.db')), /Snapshot saved/);
-  t.regex(await etcdctl('auditor', 'get', '--prefix', ''), /^\/app\/x\n1\n/);
-  t.regex(await etcdctl('auditor', 'put', '/app/x', '2'), refused);
-  t.regex(await etcdctl('auditor', 'snapshot', 'save', cluster.at('auditor.db')), refused);
-  t.regex(await etcdctl('monitor', 'endpoint', 'status'), /^https:/);
-  t.regex(await etcdctl('monitor', 'endpoint', 'health'), /is healthy/);
-  t.regex(await etcdctl('monitor', 'get', '/app/x'), refused);
+  t.regex(await etcdctlAs(cluster, 'backup')('put', '/app/x', '1'), /^OK/);
+  t.regex(await etcdctlAs(cluster, 'backup')('snapshot', 'save', cluster.at('backup.db')), /Snapshot saved/);
+  t.regex(await etcdctlAs(cluster, 'auditor')('get', '--prefix', ''), /^\/app\/x\n1\n/);
+  t.regex(await etcdctlAs(cluster, 'auditor')('put', '/app/x', '2'), refused);
+  t.regex(await etcdctlAs(cluster, 'auditor')('snapshot', 'save', cluster.at('auditor.db')), refused);
+  t.regex(await etcdctlAs(cluster, 'monitor')('endpoint', 'status'), /^https:/);
+  t.regex(await etcdctlAs(cluster, 'monitor')('endpoint', 'health'), /is healthy/);
+  t.regex(await etcdctlAs(cluster, 'monitor')('get', '/app/x'), refused);
 };
 
 judge('etcdctl').test(

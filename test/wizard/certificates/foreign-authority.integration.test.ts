@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { asUser, type EtcdctlOptions, isAllowed } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 
 /** What makes these CAs -> the extensions that they have. */
@@ -34,12 +34,9 @@ for (const [engine, maker] of [
       const up = await cluster.run(['up', '-d']);
       t.is(up.code, 0, up.stderr);
 
-      const put = async (more = ''): Promise<string> => {
-        const script = `. ${cluster.at('users/app/app.env')}; ${more} exec etcdctl put /app/a 1 --command-timeout=3s 2>&1`;
-        const { failed, stdout } = await shell(script);
-        return failed ? 'refused' : stdout;
-      };
-      t.is(await put(), 'OK\n');
+      const kit = { folder: cluster.at('users/app'), name: 'app' };
+      const writes = (client: EtcdctlOptions) => isAllowed(client, 'put', '/app/a', '1');
+      t.true(await writes({ kit }));
 
       // Active Directory's subjects have several common names: the last one is the user, and Users has no permissions.
       const [request, own, ownKey] = ['ad.csr', 'ad.crt', 'ad.key'].map((name) => join(folder, name)) as [
@@ -47,16 +44,16 @@ for (const [engine, maker] of [
         string,
         string,
       ];
-      const issue = (subject: string): string => {
+      const issue = (subject: string): EtcdctlOptions => {
         const wanted = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', ownKey];
         execFileSync('openssl', ['req', ...wanted, '-out', request, '-subj', subject], { stdio: 'ignore' });
         const signed = ['-CA', certificate, '-CAkey', key, '-days', '9', '-out', own];
         execFileSync('openssl', ['x509', '-req', '-in', request, '-set_serial', '99', ...signed], { stdio: 'ignore' });
-        return `export ETCDCTL_CERT=${own} ETCDCTL_KEY=${ownKey};`;
+        return { ...asUser(cluster, 'app'), cert: own, key: ownKey };
       };
-      t.is(await put(issue('/DC=example/CN=Users/CN=app')), 'OK\n');
-      t.is(await put(issue('/DC=example/CN=app/CN=Users')), 'refused');
+      t.true(await writes(issue('/DC=example/CN=Users/CN=app')));
+      t.false(await writes(issue('/DC=example/CN=app/CN=Users')));
       t.is((await cluster.run(['cert', 'revoke', 'app', '--yes'])).code, 0);
-      await eventually('the revoked user is refused', async () => ((await put()) === 'refused' ? true : undefined));
+      await eventually('the revoked user is refused', async () => ((await writes({ kit })) ? undefined : true));
     },
   );

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { type Piece, workshop } from '../../pki/workshop.js';
+import { runEtcdctl } from '../../support/etcdctl.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
 
 for (const engine of ['included', 'etcd'] as const) {
   judge('etcd', 'etcdctl', 'openssl').serial(
@@ -34,13 +34,11 @@ for (const engine of ['included', 'etcd'] as const) {
           subject: '/CN=app',
           extensions: [`subjectAltName=DNS:${name}`, 'extendedKeyUsage=clientAuth'],
         });
-      const get = async ({ certificate, key }: Piece) => {
-        const options = `--cert '${certificate}' --key '${key}' --command-timeout 3s`;
-        const asked = `. '${cluster.at('users/app/app.env')}'; unset ETCDCTL_CERT ETCDCTL_KEY; etcdctl ${options} get /app/x`;
-        return (await shell(asked)).stdout;
-      };
-      t.is(await get(sign('inside.store.example')), '/app/x\n1\n');
-      t.is(await get(sign('evil.example')), '');
+      const endpoints = cluster.members.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`);
+      const get = ({ certificate, key }: Piece) =>
+        runEtcdctl({ endpoints, ca: cluster.at('users/app/ca.crt'), cert: certificate, key }, 'get', '/app/x');
+      t.is((await get(sign('inside.store.example'))).stdout, '/app/x\n1\n');
+      t.like(await get(sign('evil.example')), { outcome: 'rejected', stdout: '' });
       const log = readFileSync(cluster.at('run/m1.log'), 'utf8') + readFileSync(cluster.at('run/m2.log'), 'utf8');
       t.regex(
         log,

@@ -3,19 +3,10 @@ import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
 import { connect } from 'node:tls';
 import type { ExecutionContext } from 'ava';
+import { asUser, etcdctlFor, kitFlags, runEtcdctl } from '../../support/etcdctl.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
-
-/** etcdctl as the kit sets it up; at one member only where a port is given. */
-const command = (cluster: TestCluster, user: string, words: string, port?: number): [string, string[]] => {
-  const one = port === undefined ? '' : `export ETCDCTL_ENDPOINTS=https://127.0.0.1:${port}; `;
-  return ['sh', ['-c', `. ${cluster.at(`users/${user}/${user}.env`)}; ${one}exec etcdctl ${words}`]];
-};
-const etcdctl = (...args: Parameters<typeof command>): Promise<{ stdout: string }> => execute(...command(...args));
-
-const briefly = '--command-timeout=2s --dial-timeout=2s';
 
 /** A connection with a user's certificate that says nothing, and when it was closed. */
 async function connected(cluster: TestCluster, user: string) {
@@ -49,7 +40,7 @@ async function revokeMember(t: ExecutionContext, cluster: TestCluster): Promise<
   await eventually('m3 is out, and the others have a leader', async () =>
     (await states()) === 'out, 1' ? true : undefined,
   );
-  t.is((await etcdctl(cluster, 'root', 'put /app/b 1', cluster.members[0]?.clientPort)).stdout, 'OK\n');
+  t.is(await etcdctlFor(asUser(cluster, 'root'))('put', '/app/b', '1'), 'OK\n');
   t.regex((await cluster.run(['status'])).stdout, /m3.* not valid .*revoked/);
   const renewed = await cluster.run(['cert', 'renew', 'm3', '--new-key']);
   t.is(renewed.code, 0, renewed.stderr);
@@ -64,16 +55,17 @@ for (const engine of ['included', 'etcd'] as const) {
       const up = await cluster.run(['up', '-d']);
       t.is(up.code, 0, up.stderr);
       const pids = cluster.members.map(({ name }) => cluster.pid(name));
-      t.is((await etcdctl(cluster, 'app', 'put /app/a 1')).stdout, 'OK\n');
-      const [shell, script] = command(cluster, 'app', 'watch --prefix /app/', cluster.members[0]?.clientPort);
-      const watching = spawn(shell, script, { stdio: ['ignore', 'pipe', 'ignore'] });
+      t.is(await etcdctlFor(asUser(cluster, 'app'))('put', '/app/a', '1'), 'OK\n');
+      const watching = spawn('etcdctl', [...kitFlags(cluster, 'app'), 'watch', '--prefix', '/app/'], {
+        stdio: ['ignore', 'pipe', 'ignore'],
+      });
       t.teardown(() => watching.kill('SIGKILL'));
       let seen = '';
       watching.stdout.setEncoding('utf8').on('data', (text: string) => {
         seen += text;
       });
       await eventually('the watch sees a put', async () => {
-        await etcdctl(cluster, 'root', 'put /app/a 2');
+        await etcdctlFor(asUser(cluster, 'root'))('put', '/app/a', '2');
         return seen.includes('PUT') ? true : undefined;
       });
       const open = await connected(cluster, 'app');
@@ -85,15 +77,18 @@ for (const engine of ['included', 'etcd'] as const) {
         const late = closedAt - statSync(cluster.at('members/m1/etc/quorate/ca.crl.der')).mtimeMs;
         t.log(`closed ${late.toFixed(0)} ms after the list changed`);
         t.true(late < 5000, `${late} ms`);
-        await etcdctl(cluster, 'root', 'put /app/a secret');
-        t.is((await etcdctl(cluster, 'root', 'get /app/a --print-value-only')).stdout, 'secret\n');
+        await etcdctlFor(asUser(cluster, 'root'))('put', '/app/a', 'secret');
+        t.is(await etcdctlFor(asUser(cluster, 'root'))('get', '/app/a', '--print-value-only'), 'secret\n');
         t.false(seen.includes('secret'));
       }
       open.socket.destroy();
       for (const { clientPort } of cluster.members) {
-        const error = await t.throwsAsync(etcdctl(cluster, 'app', `${briefly} get /app/a`, clientPort));
-        t.regex(String(error), /bad certificate|context deadline exceeded/, `at ${clientPort}`);
-        t.is((await etcdctl(cluster, 'root', 'get /app/none', clientPort)).stdout, '');
+        t.like(
+          await runEtcdctl(asUser(cluster, 'app', clientPort), 'get', '/app/a'),
+          { outcome: 'rejected' },
+          `at ${clientPort}`,
+        );
+        t.is(await etcdctlFor(asUser(cluster, 'root', clientPort))('get', '/app/none'), '');
       }
       if (engine === 'included') await revokeMember(t, cluster);
       t.deepEqual(

@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { authority, ec, workshop } from '../../pki/workshop.js';
+import { atPort, etcdctlFor } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { execute } from '../../support/programs.js';
@@ -53,10 +54,7 @@ judge('etcd', 'etcdctl', 'curl').test(
         () => false,
       ),
     );
-    t.is(
-      (await execute('etcdctl', [`--endpoints=https://127.0.0.1:${port}`, '--cacert', ca, 'put', 'a', 'b'])).stdout,
-      'OK\n',
-    );
+    t.is(await etcdctlFor(atPort(port, { ca }))('put', 'a', 'b'), 'OK\n');
   },
 );
 

@@ -1,16 +1,17 @@
 import { appendFileSync, chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
 import { examineUnmanagedCluster } from '../../../wizard/doctor/unmanaged.js';
 import { startEtcd } from '../../support/etcd.js';
+import { etcdctlFor } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { execute as run } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 
 const surroundings = (dir: string) => ({
   dir,
@@ -28,14 +29,6 @@ async function look(cluster: TestCluster): Promise<readonly DoctorFinding[]> {
 }
 
 const short = (found: readonly DoctorFinding[]): string[] => found.map(({ code, where }) => `${code} ${where}`);
-
-function etcdctlOf(cluster: TestCluster) {
-  const kit = (end: string): string => cluster.at(`users/root/${end}`);
-  const tls = [`--cacert=${kit('ca.crt')}`, `--cert=${kit('root.crt')}`, `--key=${kit('root.key')}`];
-  const endpoints = `--endpoints=${cluster.members.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`).join(',')}`;
-  return (...words: string[]) =>
-    run('etcdctl', [endpoints, ...tls, ...words], { env: { ...process.env, ETCDCTL_API: '3' } });
-}
 
 /** As for a cluster that is in no plan, by its first member. */
 function foreignOptions(cluster: TestCluster, user = 'root'): string[] {
@@ -55,8 +48,8 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   t.is(whole.code, 0, whole.stdout);
   for (const { clientPort } of cluster.members.slice(1)) t.regex(whole.stderr, new RegExp(`:${clientPort}\\b`));
 
-  const etcdctl = etcdctlOf(cluster);
-  const [{ Status }] = JSON.parse((await etcdctl('endpoint', 'status', '--write-out=json')).stdout);
+  const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/root'), name: 'root' } });
+  const [{ Status }] = JSON.parse(await etcdctl('endpoint', 'status', '--write-out=json'));
   const { stdout: printed } = await cluster.run(['doctor']);
   if (engine === 'included') t.notRegex(printed, /upgrade to 3\./);
   else if (Status.version.startsWith('3.4.')) t.regex(printed, /etcd 3\.4\.\d+ gets no security fixes/);
@@ -177,7 +170,7 @@ judge('etcd', 'etcdctl').test('doctor explains separate clusters, a leftover ala
     (await runHere(['doctor', '--endpoints', ...endpoints])).stdout;
   const client = EtcdClient.connect({ endpoints: [one.endpoint] });
   t.teardown(() => client.close());
-  await run('etcdctl', ['--endpoints', one.endpoint, 'put', 'a', 'b']);
+  await etcdctlFor({ endpoints: [one.endpoint] })('put', 'a', 'b');
   t.regex(await report(one.endpoint, other.endpoint), /^error the cluster: different cluster IDs: \w+ at /m);
 
   const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'NOSPACE', memberID: 1 });
@@ -185,7 +178,7 @@ judge('etcd', 'etcdctl').test('doctor explains separate clusters, a leftover ala
   t.regex(await report(other.endpoint), /next: there is room again.*: etcdctl alarm disarm/);
 
   await client.memberAdd(['http://127.0.0.1:9'], false);
-  while ((await client.status(one.endpoint)).leader !== 0n) await delay(100);
+  await until('the member has no leader', async () => (await client.status(one.endpoint)).leader === 0n);
   const withoutQuorum = await report(one.endpoint);
   t.regex(withoutQuorum, /never started\n.*\n.*start judge once with --force-new-cluster/);
   t.notRegex(withoutQuorum, /quorate status/);

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { isAllowed } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePorts } from '../../support/ports.js';
 import { shell } from '../../support/shell.js';
@@ -77,7 +78,6 @@ export async function tutorial(t: ExecutionContext, steps = ''): Promise<Tutoria
     t.is(etcd.exitCode, null, log);
   }
 
-  const works = async (ca?: string): Promise<boolean> =>
-    !(await shell(`etcdctl ${options(ca).join(' ')} --command-timeout 4s put a b`)).failed;
+  const works = (ca?: string): Promise<boolean> => isAllowed({ flags: options(ca) }, 'put', 'a', 'b');
   return { folder, unit, endpoint, at, options, run, start, works };
 }

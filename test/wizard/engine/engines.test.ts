@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { basename, join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { readMemberConfig } from '../../../cluster/config/index.js';
 import { readInitialAccess } from '../../../cluster/member/initial-access.js';
@@ -11,11 +10,12 @@ import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { desiredArtifacts } from '../../../wizard/artifacts/desired.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { engineNames } from '../../../wizard/plan/values.js';
+import { etcdctlFor, runEtcdctl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { samplePlan } from '../../support/plans.js';
 import { freePort } from '../../support/ports.js';
-import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
 import { verified } from '../../templates/systemd.js';
 
 // What apply writes is read by those it is for.
@@ -116,18 +116,13 @@ judge('etcd', 'etcdctl').test(
         if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
       });
     }
-    const etcdctl = async (user: string, command: string): Promise<string> => {
-      const script = `. "$0"; exec etcdctl ${command}`;
-      return (await execute('sh', ['-c', script, join(dir, 'users', user, `${user}.env`)])).stdout;
-    };
-    const deadline = Date.now() + 60_000;
-    let health = '';
-    while (!/(is healthy[\s\S]*){3}/.test(health) && Date.now() < deadline) {
-      health = await etcdctl('root', 'endpoint health 2>&1').catch(() => delay(200).then(() => ''));
-    }
-    t.regex(health, /(is healthy[\s\S]*){3}/);
-    t.is(await etcdctl('app', 'put /app/hello world'), 'OK\n');
-    t.is(await etcdctl('root', 'get --print-value-only /app/hello'), 'world\n');
+    const kitOf = (name: string) => ({ kit: { folder: join(dir, 'users', name), name } });
+    await until('three members are healthy', async () => {
+      const { stdout, stderr } = await runEtcdctl(kitOf('root'), 'endpoint', 'health');
+      return /(is healthy[\s\S]*){3}/.test(stdout + stderr);
+    });
+    t.is(await etcdctlFor(kitOf('app'))('put', '/app/hello', 'world'), 'OK\n');
+    t.is(await etcdctlFor(kitOf('root'))('get', '--print-value-only', '/app/hello'), 'world\n');
 
     // One authority signs users and members: a user's certificate must not do for a peer's.
     const asPeer = (folder: string, name: string): Promise<number | undefined> =>

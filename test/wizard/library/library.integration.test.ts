@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import test from 'ava';
 import { connect, openCluster } from '../../../wizard/index.js';
+import { asUser, etcdctlFor } from '../../support/etcdctl.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
-import { etcdctlOf } from '../operations/members/etcdctl.js';
 
 const library = new URL('../../../bundle/index.js', import.meta.url);
 
@@ -14,7 +14,7 @@ for (const engine of ['included', 'etcd'] as const)
     t.timeout(120_000);
     const folder = await plannedCluster(t, { engine });
     const { dir } = folder;
-    const etcdctl = (...words: string[]) => etcdctlOf(folder)(folder.members[0]?.clientPort, ...words);
+    const etcdctl = etcdctlFor(asUser(folder, 'root'));
     const program = `const { openCluster } = await import('${library}');
       await (await openCluster({ dir: process.argv[1] })).apply();`;
     const output = await execute(process.execPath, ['--input-type=module', '-e', program, dir]);

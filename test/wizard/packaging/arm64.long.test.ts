@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { releaseInstallPath } from '../../../wizard/packaging/archive.js';
 import { version } from '../../../wizard/version.js';
+import { etcdctlWith } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { executeOnline } from '../../support/programs.js';
@@ -33,13 +34,7 @@ judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built 
   const member = spawn('qemu-aarch64-static', [...command, ...flags], { stdio: ['ignore', 'ignore', 'inherit'] });
   const exited = once(member, 'exit');
   t.teardown(() => member.kill('SIGKILL') && exited);
-  const etcdctl = (...args: string[]): string => {
-    try {
-      return execFileSync('etcdctl', [`--endpoints=${client}`, ...args], { encoding: 'utf8', stdio: 'pipe' });
-    } catch {
-      return '';
-    }
-  };
-  await until('the member accepts a put', async () => etcdctl('put', 'hello', 'arm64') === 'OK\n');
-  t.is(etcdctl('get', 'hello'), 'hello\narm64\n');
+  const etcdctl = etcdctlWith([`--endpoints=${client}`]);
+  await until('the member accepts a put', async () => (await etcdctl('put', 'hello', 'arm64')).startsWith('OK\n'));
+  t.is(await etcdctl('get', 'hello'), 'hello\narm64\n');
 });

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import test from 'ava';
 import { parse } from 'yaml';
+import { etcdctlFor } from '../../support/etcdctl.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
-import { execute as run } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 
@@ -23,11 +23,7 @@ judge('etcdctl').test(
     const [ca = '', certificate = '', key = ''] = onHost.map((name) => cluster.at(`kubeadm/${name}`));
     t.is(statSync(key).mode & 0o777, 0o600);
 
-    const flags = ['--endpoints', endpoints.join(','), '--cacert', ca, '--cert', certificate, '--key', key];
-    const put = await run('etcdctl', [...flags, 'put', '/registry/x', 'y'], {
-      env: { ...process.env, ETCDCTL_API: '3' },
-    });
-    t.is(put.stdout, 'OK\n');
+    t.is(await etcdctlFor({ endpoints, ca, cert: certificate, key })('put', '/registry/x', 'y'), 'OK\n');
 
     const again = await cluster.run(['kubeadm', '--api-version', 'v1beta3']);
     t.is(again.stdout, stdout.replace('v1beta4', 'v1beta3'));

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { manualPath } from '../../../wizard/version.js';
-import { kitWrites } from '../../support/etcdctl.js';
+import { isAllowed } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { startProgram } from '../../support/programs.js';
@@ -54,6 +54,6 @@ judge('caddy', 'curl', 'openssl', 'etcdctl').test(
     await until('the proxy has a new certificate', async () => ![first, ''].includes(await serial()));
     const renewed = await shell(`sh ${portal.home}/ann/renew.sh`, trust);
     t.regex(renewed.stdout, /renewed ann\.crt/, renewed.stderr);
-    t.true(await kitWrites(join(portal.home, 'ann'), 'ann', '/app/a'));
+    t.true(await isAllowed({ kit: { folder: join(portal.home, 'ann'), name: 'ann' } }, 'put', '/app/a', '1'));
   },
 );

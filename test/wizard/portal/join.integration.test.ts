@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { isAllowed } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { quorate } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
@@ -24,7 +25,7 @@ for (const engine of ['included', 'etcd'] as const) {
       const folder = join(home, 'ann');
       t.is(statSync(join(folder, 'ann.key')).mode & 0o777, 0o600);
       t.is((await inKit(folder, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
-      t.true((await inKit(folder, 'ann', 'etcdctl put /other world')).failed);
+      t.false(await isAllowed({ kit: { folder, name: 'ann' } }, 'put', '/other', 'world'));
 
       const first = readFileSync(join(folder, 'ann.crt'), 'utf8');
       const renewed = await quorate(['user', 'renew', folder]);
@@ -43,7 +44,7 @@ for (const engine of ['included', 'etcd'] as const) {
 
       const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
       t.is(removed.code, 0, removed.stderr);
-      t.true((await inKit(folder, 'ann', 'etcdctl get /app/hello')).failed);
+      t.false(await isAllowed({ kit: { folder, name: 'ann' } }, 'get', '/app/hello'));
       const refused = await quorate(['user', 'renew', folder]);
       t.is(refused.code, 1);
       t.regex(refused.stderr, /does not renew this certificate/);

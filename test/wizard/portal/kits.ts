@@ -3,10 +3,10 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Download } from 'playwright-core';
-import { kitWrites } from '../../support/etcdctl.js';
+import { isAllowed } from '../../support/etcdctl.js';
 import type { TestCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
-import { inKit, type ShellResult, shell } from '../../support/shell.js';
+import { type ShellResult, shell } from '../../support/shell.js';
 import type { TestPortal as AnyPortal } from './portal.js';
 
 type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;
@@ -44,12 +44,10 @@ export async function joined(t: ExecutionContext, portal: TestPortal, name: stri
   return { name, folder: await joinWith(t, portal, link, code) };
 }
 
-/** Whether etcdctl can write with a kit, on a new connection. */
-export const writes = async ({ folder, name }: Kit, seconds = 20): Promise<boolean> =>
-  !(await inKit(folder, name, `etcdctl --dial-timeout ${seconds}s --command-timeout ${seconds}s put /app/x y`)).failed;
+/** Whether etcdctl can write with a kit, on a new connection. @throws if the cluster is unavailable */
+export const writes = (kit: Kit): Promise<boolean> => isAllowed({ kit }, 'put', '/app/x', 'y');
 
-export const isRejected = async ({ folder, name }: Kit): Promise<boolean> =>
-  !(await kitWrites(folder, name, '/app/x', 2));
+export const isRejected = async (kit: Kit): Promise<boolean> => !(await writes(kit));
 
 export const renews = async ({ folder }: Kit): Promise<boolean> => !(await shell(`sh ${folder}/renew.sh`)).failed;
 

@@ -1,4 +1,4 @@
-import { etcdctlAs } from '../../support/filled-clusters.js';
+import { etcdctlAs } from '../../support/etcdctl.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';

@@ -1,5 +1,6 @@
 import { describeLastRequest } from '../../../wizard/portal/request-state.js';
 import { browserWindow } from '../../support/chromium.js';
+import { etcdctlFor, isAllowed } from '../../support/etcdctl.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
@@ -11,8 +12,7 @@ import { signInAtPortal } from './sign-in/pages.js';
 
 const requests = { roles: ['writer', 'root'] };
 
-const isRoot = async ({ folder, name }: Kit): Promise<boolean> =>
-  !(await inKit(folder, name, 'etcdctl put /other 1')).failed;
+const isRoot = (kit: Kit): Promise<boolean> => isAllowed({ kit }, 'put', '/other', '1');
 
 judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
   'in a browser, a user of single sign-on requests a role, gets it, and loses it at the end date',
@@ -130,7 +130,9 @@ judge('chromium', 'etcdctl', 'curl', 'openssl').serial(
     t.true(invited.stderr.includes(held), invited.stderr);
     const [, code = ''] = /^code: (.*)/m.exec(invited.stderr) ?? [];
     const folder = await joinWith(t, here, invited.stdout.trim(), code);
-    t.regex((await inKit(folder, 'con', 'etcdctl get /app/x && echo read && etcdctl put /app/x 1')).stdout, /^read\n$/);
+    const kit = { folder, name: 'con' };
+    t.is(await etcdctlFor({ kit })('get', '/app/x'), '');
+    t.false(await isAllowed({ kit }, 'put', '/app/x', '1'));
     const request = async (role: string, ...more: string[]) =>
       t.is((await runHere(['user', 'request', folder, '--role', role, '--reason', 'work', ...more])).code, 0);
     const renewal = async (): Promise<string> => (await shell(`sh ${folder}/renew.sh`)).stderr;

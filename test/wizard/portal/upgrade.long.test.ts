@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
-import { etcdctlAs } from '../../support/filled-clusters.js';
+import { etcdctlAs } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';

@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { opensslFiles } from '../../../support/hand-made-etcd.js';
 import { freePorts } from '../../../support/ports.js';
@@ -56,8 +57,7 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
   const stop = startEtcd('node1', endpoint, peerUrl, `--initial-cluster node1=${peerUrl}`);
   const as = (client: string): string[] =>
     `--endpoints ${endpoint} --cacert ${pki}/ca.crt --cert ${pki}/${client}.crt --key ${pki}/${client}.key`.split(' ');
-  const etcdctl = (client: string, ...args: string[]) =>
-    execute('etcdctl', [...as(client), ...args], { env: { ...process.env, ETCDCTL_API: '3' } });
+  const etcdctl = (client: string, ...args: string[]) => etcdctlFor({ flags: as(client) })(...args);
   await etcdctl('healthcheck-client', 'endpoint', 'health', '--command-timeout=30s');
   const dir = join(folder, 'dir');
   const run = (line: string, daysAhead = 0) => runHere([...line.split(' '), '--dir', dir], daysAhead);
@@ -77,7 +77,7 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
       `--initial-cluster node1=${peerUrl},node2=${ownPeerUrl} --initial-cluster-state existing`,
     );
     await until('node2 has joined', async () =>
-      (await etcdctl('healthcheck-client', 'member', 'list', '--command-timeout=30s')).stdout.includes(clientUrl),
+      (await etcdctl('healthcheck-client', 'member', 'list', '--command-timeout=30s')).includes(clientUrl),
     );
   }
   return {
@@ -107,7 +107,7 @@ judges.serial('status, backups and access work without the CA key, and no CA is 
   await done('upkeep');
   t.is(readdirSync(join(dir, 'backups')).filter((name) => name.endsWith('.db')).length, 1);
   await done('role add reader --read /app/');
-  t.regex((await etcdctl('healthcheck-client', 'role', 'get', 'reader')).stdout, /prefix \/app\//);
+  t.regex(await etcdctl('healthcheck-client', 'role', 'get', 'reader'), /prefix \/app\//);
   t.deepEqual((await run('doctor')).stdout.match(/^error .*/gm), ['error the cluster: auth is disabled']);
 
   for (const line of ['apply', 'user add ann --role reader', 'cert renew --all', 'cert issue client ann']) {
@@ -145,7 +145,7 @@ judges.serial("kubeadm's certificates are renewed in its folder, with their keys
   t.deepEqual(read().map(identity), identities);
   t.false(serials().some((serial) => first.includes(serial)));
   t.regex(await done('status'), /node1 server +99 days left/);
-  t.is((await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1')).stdout, 'OK\n');
+  t.is(await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1'), 'OK\n');
 
   const { stderr } = await run('bootstrap');
   for (const client of ['api', 'health']) t.regex(stderr, new RegExp(`would be locked out: ${client} `));
@@ -181,7 +181,7 @@ judges.serial("each of kubeadm's certificates is reported and renewed when it al
   t.regex(await done('upkeep'), /renewed the certificates on the host of node1/);
   for (const file of ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'])
     await checkExpiryCase(t, siteAt(dir), { name: `node1/${basename(file)}`, age: () => age(file) });
-  t.is((await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1')).stdout, 'OK\n');
+  t.is(await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1'), 'OK\n');
 
   await writeFile(join(pki, 'healthcheck-client.crt'), 'damaged');
   t.regex(await done('cert renew --check'), /^node1\/healthcheck-client +unknown/m);

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { OpensslCa } from '../../../support/openssl-ca.js';
 import { freePorts } from '../../../support/ports.js';
-import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 
@@ -32,7 +32,7 @@ async function adoptMember(t: ExecutionContext, advertised: string) {
     await ended;
   });
   const connection = ['--endpoints', endpoint, ...ca.options('admin')];
-  await execute('etcdctl', [...connection, '--command-timeout=60s', 'put', '/a', 'b']);
+  await etcdctlFor({ flags: connection, timeoutSeconds: 60 })('put', '/a', 'b');
   async function run(...words: readonly string[]) {
     const { code, stdout, stderr } = await runHere([...words, '--dir', join(home, 'dir')]);
     return { code, output: stdout + stderr };

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { cp, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { OpensslCa } from '../../../support/openssl-ca.js';
 import { freePorts } from '../../../support/ports.js';
@@ -33,7 +34,7 @@ async function startTutorialEtcd(t: ExecutionContext) {
     await ended;
   });
   const put = (name: string) =>
-    execute('etcdctl', ['--endpoints', endpoint, ...ca.options(name), '--command-timeout=60s', 'put', '/a', 'b']);
+    etcdctlFor({ endpoints: [endpoint], flags: ca.options(name), timeoutSeconds: 60 })('put', '/a', 'b');
   await put('patroni');
   return { home, ca, endpoint, put, dir: join(home, 'dir') };
 }
@@ -140,10 +141,10 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await cp(join(dir, 'users/ann'), join(home, 'ann'), { recursive: true });
   t.is((await inKit(join(home, 'ann'), 'ann', 'etcdctl put /shop/a b')).stdout, 'OK\n');
   t.regex((await inKit(join(home, 'ann'), 'ann', 'etcdctl put /a b')).stderr, /permission denied/);
-  t.is((await put('app')).stdout, 'OK\n');
+  t.is(await put('app'), 'OK\n');
   for (const name of ['server', 'peer']) await t.throwsAsync(put(name), { message: /permission denied/ });
   const asApp = ['--endpoints', endpoint, ...ca.options('app')];
-  await t.throwsAsync(execute('etcdctl', [...asApp, 'user', 'list']), { message: /permission denied/ });
+  await t.throwsAsync(etcdctlFor({ flags: asApp })('user', 'list'), { message: /permission denied/ });
   t.deepEqual((await readdir(join(dir, 'users'))).sort(), ['ann', 'patroni', 'root']);
 
   const gateway = join(dir, 'issued/proxy-client/patroni-gateway');

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { main, runHint } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 import { choose, openPane } from '../../../support/tmux.js';
-import { etcdctlOf } from '../../operations/members/etcdctl.js';
 
 judge('tmux', 'etcdctl').test(
   'at a terminal, apply lists the changes, and makes all, only the files, or none',
   async (t) => {
     t.timeout(180_000);
     const cluster = await plannedCluster(t);
-    const etcdctl = (...words: string[]) => etcdctlOf(cluster)(cluster.members[0]?.clientPort, ...words);
+    const etcdctl = etcdctlFor(asUser(cluster, 'root'));
     const unconfirmed = await cluster.run(['apply', '--live']);
     t.deepEqual([unconfirmed.code, cluster.pid('m1')], [2, undefined]);
     t.is((await runHint(/^hint: (.*)/m.exec(unconfirmed.stderr)?.[1] ?? 'false')).code, 0);

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { keysWithPrefix, revision } from '#cluster';
 import { engineNames } from '../../../../wizard/plan/values.js';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
@@ -46,7 +47,7 @@ for (const engine of engineNames) {
   judges.test(`quorate kv and etcdctl read, write and print the same keys of the engine ${engine}`, async (t) => {
     const cluster = await runningCluster(t, engine);
     const env = { ...process.env, ...settingsOf(cluster, 'app') };
-    const etcdctl = (...args: string[]): string => execFileSync('etcdctl', args, { env, encoding: 'latin1' });
+    const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/app'), name: 'app' } });
     const kv = async (args: readonly string[], input?: Buffer): Promise<string> => {
       const line = ['kv', ...args, '--dir', cluster.dir];
       const { code, stdout, stderr } = await (input === undefined ? runHere(line) : quorate(line, input));
@@ -55,8 +56,8 @@ for (const engine of engineNames) {
     };
     t.is(await kv(['put', '/app/a', 'one']), 'OK\n');
     t.is(await kv(['put', '/app/b'], Buffer.from('two\nlines\n')), 'OK\n');
-    etcdctl('put', '/app/c', 'three');
-    etcdctl('put', '/app/a', 'changed');
+    await etcdctl('put', '/app/c', 'three');
+    await etcdctl('put', '/app/a', 'changed');
     for (const args of [
       ['/app/a'],
       ['/app/missing'],
@@ -65,15 +66,15 @@ for (const engine of engineNames) {
       ['/app/a', '/app/c'],
       ['--prefix', '/app/', '--print-value-only'],
     ]) {
-      t.is(await kv(['get', ...args]), etcdctl('get', ...args), args.join(' '));
+      t.is(await kv(['get', ...args]), await etcdctl('get', ...args), args.join(' '));
     }
     const { revision: now, keys } = JSON.parse(await kv(['get', '--json', '/app/a']));
     t.like(keys[0], { key: '/app/a', value: 'changed', modRevision: now, version: 2 });
     const before = ['/app/a', '--rev', String(now - 1)];
     t.is(await kv(['get', ...before]), '/app/a\none\n');
-    t.is(etcdctl('get', ...before), '/app/a\none\n');
+    t.is(await etcdctl('get', ...before), '/app/a\none\n');
     t.is(await kv(['del', '--prefix', '/app/b']), '1\n');
-    t.is(etcdctl('del', '--prefix', '/app/'), '2\n');
+    t.is(await etcdctl('del', '--prefix', '/app/'), '2\n');
 
     const since = ['watch', '--prefix', '/app/', '--rev', String(now)];
     const ours = await watched(process.execPath, [main, 'kv', ...since], settingsOf(cluster, 'app'), 12);

@@ -4,9 +4,9 @@ import { adviceTable } from '../../../../wizard/cli/suggestions/advice.js';
 import { findCommand, flagsOf, isKnown, splitLine } from '../../../../wizard/cli/suggestions/line.js';
 import { nouns, options, phrases, verbs } from '../../../../wizard/cli/suggestions/synonyms.js';
 import { translate, translateWords } from '../../../../wizard/cli/suggestions/translate.js';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
 import { parseOnly } from './parse.js';
 
 function translated(typed: string): string {
@@ -103,23 +103,23 @@ test('the translation of any three words ends', (t) => {
 
 judge('etcdctl').test('synonyms change a running cluster', async (t) => {
   const cluster = await appliedCluster(t, { count: 1 });
-  const etcdctl = (words: string) => shell(`. '${cluster.at('users/root/root.env')}'; etcdctl ${words}`);
+  const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/root'), name: 'root' } });
   const run = async (line: string): Promise<void> => {
     const { code, stderr } = await cluster.run(line.split(' '));
     t.is(code, 0, stderr);
   };
   await run('start');
   await run('put /app/a b');
-  t.is((await etcdctl('get /app/a')).stdout, '/app/a\nb\n');
+  t.is(await etcdctl('get', '/app/a'), '/app/a\nb\n');
   cluster.writePlan((text) => text.replace('prefix: /app/', 'prefix: /other/'));
   await run('apply -auto-approve');
-  t.regex((await etcdctl('role get writer')).stdout, /\/other\//);
+  t.regex(await etcdctl('role', 'get', 'writer'), /\/other\//);
 
   t.regex((await cluster.run(['user', 'revoke-role', 'app', 'writer'])).stderr, /app has no role/);
-  t.notRegex((await etcdctl('user get app')).stdout, /writer/);
+  t.notRegex(await etcdctl('user', 'get', 'app'), /writer/);
   t.notRegex((await cluster.run(['user', 'grant-role', 'app', 'writer'])).stderr, /has no role/);
 
-  const [id = ''] = (await etcdctl('member list')).stdout.split(',');
+  const [id = ''] = (await etcdctl('member', 'list')).split(',');
   const byId = await cluster.run(['member', 'remove', id, '--yes']);
   t.is(byId.code, 2);
   t.regex(byId.stderr, /not its name\nhint: quorate member remove m1 /);

@@ -5,6 +5,7 @@ import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, utimesSync }
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { startEtcd } from '../../../support/etcd.js';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
@@ -84,14 +85,14 @@ const withEtcd =
 withEtcd.test("doctor compares a unit with the member's data", async (t) => {
   const cwd = temporaryFolder(t);
   const etcd = await startEtcd(t);
-  const etcdctl = (...words: string[]) => execute('etcdctl', ['--endpoints', etcd.endpoint, ...words], { cwd });
-  await etcdctl('snapshot', 'save', 'a.db');
-  await etcdctl('snapshot', 'restore', 'a.db');
-  const [, peer = ''] = /judge, (\S+),/.exec((await etcdctl('member', 'list')).stdout) ?? [];
+  const etcdctl = etcdctlFor({ endpoints: [etcd.endpoint] });
+  await etcdctl('snapshot', 'save', join(cwd, 'a.db'));
+  await etcdctl('snapshot', 'restore', join(cwd, 'a.db'), '--data-dir', join(cwd, 'default.etcd'));
+  const [, peer = ''] = /judge, (\S+),/.exec(await etcdctl('member', 'list')) ?? [];
   await etcdctl('member', 'add', 'other', '--learner', '--peer-urls', 'http://127.0.0.1:9');
   // A snapshot commits what the member has buffered.
-  await etcdctl('snapshot', 'save', 'b.db');
-  const [, id = ''] = /^(\w+), started/m.exec((await etcdctl('member', 'list')).stdout) ?? [];
+  await etcdctl('snapshot', 'save', join(cwd, 'b.db'));
+  const [, id = ''] = /^(\w+), started/m.exec(await etcdctl('member', 'list')) ?? [];
   await etcdctl('member', 'update', id, '--peer-urls', 'http://127.0.0.1:7');
   await etcd.stop();
   // As etcd 3.5.16 leaves it: without the update.

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { startHandMade } from '../../../lifecycle/adopted/hand-made.js';
 import type { Setup } from '../../../lifecycle/adopted/setup.js';
-import { kitWrites } from '../../../support/etcdctl.js';
+import { isAllowed } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
@@ -45,7 +45,7 @@ export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {
       await cp(join(dir, 'users', user), folder, { recursive: true });
       const settings = join(folder, `${user}.env`);
       await writeFile(settings, (await readFile(settings, 'utf8')).replaceAll(join(dir, 'users', user), folder));
-      return () => kitWrites(folder, user, key, 2);
+      return () => isAllowed({ kit: { folder, name: user } }, 'put', key, '1');
     },
   };
 }

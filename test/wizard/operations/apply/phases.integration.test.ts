@@ -6,15 +6,15 @@ import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operati
 import { noPassphrases } from '../../../../wizard/workspace/authority.js';
 import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { reopenWorkspace } from '../../../../wizard/workspace.js';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
-import { etcdctlOf } from '../members/etcdctl.js';
 
 const withEtcdctl = judge('etcdctl');
 
 const asRoot = (cluster: TestCluster, ...words: string[]): Promise<string> =>
-  etcdctlOf(cluster)(cluster.members[0]?.clientPort, ...words);
+  etcdctlFor(asUser(cluster, 'root'))(...words);
 
 withEtcdctl.test('apply takes a permission away even while a member is unavailable', async (t) => {
   t.timeout(120_000);
@@ -39,7 +39,8 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
   const flags = [`--cacert=${kit('ca.crt')}`, `--cert=${kit('root.crt')}`, `--key=${kit('root.key')}`];
   const progress = (text: string): void => {
     const endpoint = `--endpoints=https://127.0.0.1:${cluster.members[0]?.clientPort}`;
-    if (text === 'verifying') execFileSync('etcdctl', [endpoint, ...flags, 'user', 'revoke-role', 'app', 'writer']);
+    if (text === 'verifying')
+      execFileSync('etcdctl', [endpoint, ...flags, 'user', 'revoke-role', 'app', 'writer'], { timeout: 60_000 });
   };
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   cluster.writePlan((text) => text.replace('readwrite', 'read'));

@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { Etcd3 } from 'etcd3';
-import { etcdctlAs } from '../../../support/filled-clusters.js';
+import { Etcd3, GRPCDeadlineExceededError } from 'etcd3';
+import { etcdctlAs } from '../../../support/etcdctl.js';
 import type { TestCluster } from '../../../support/local-cluster.js';
 import { eventually } from '../../../support/wait.js';
 import type { Kit } from '../../portal/kits.js';
@@ -70,7 +70,10 @@ export class TestClients {
         .exec()
         .then(
           () => true,
-          () => false,
+          (error: unknown) => {
+            if (error instanceof GRPCDeadlineExceededError) throw error;
+            return false;
+          },
         );
   }
 
@@ -80,7 +83,8 @@ export class TestClients {
   }
 
   #startWatch(kit: Kit, auth?: Login): (value: string) => boolean {
-    const flags = Object.entries({ ...this.#filesOf(kit), endpoints: this.#endpoint });
+    // On a busy machine, checking a password takes longer than etcdctl's default of two seconds.
+    const flags = Object.entries({ ...this.#filesOf(kit), endpoints: this.#endpoint, 'dial-timeout': '30s' });
     const child = spawn('etcdctl', [...flags.map(([flag, value]) => `--${flag}=${value}`), 'watch', '/app/watched'], {
       stdio: ['ignore', 'pipe', 'ignore'],
       env: { ...process.env, ETCDCTL_USER: auth && `${auth.username}:${auth.password}` },

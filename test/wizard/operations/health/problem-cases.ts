@@ -3,7 +3,8 @@
 import { chmodSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { daysAgo } from '../../../support/dates.js';
-import { etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { etcdctlAs } from '../../../support/etcdctl.js';
+import { succeed } from '../../../support/filled-clusters.js';
 import { plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
 import { readState, writeState } from '../../../support/state.js';

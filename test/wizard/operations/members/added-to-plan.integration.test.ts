@@ -1,16 +1,16 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { judge } from '../../../support/required-tools.js';
-import { etcdctlOf } from './etcdctl.js';
 
 const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {
   t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine });
-  const etcdctl = etcdctlOf(cluster);
+  const rootAt = (port?: number) => etcdctlFor(atPort(port, asUser(cluster, 'root')));
   await cluster.run(['up', '-d']);
-  await etcdctl(cluster.members[0]?.clientPort, 'put', '/kept', 'yes');
+  await rootAt(cluster.members[0]?.clientPort)('put', '/kept', 'yes');
   const ports = [await freePort(), await freePort()];
   for (const [at, port] of ports.entries()) {
     const line = `  - { name: m${at + 2}, host: 127.0.0.1, clientPort: ${port}, peerPort: ${await freePort()} }`;
@@ -23,8 +23,8 @@ const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => asyn
   }
 
   for (const port of ports) {
-    t.is(await etcdctl(port, 'get', '/kept', '--print-value-only'), 'yes\n');
-    t.is((await etcdctl(port, 'member', 'list')).match(/started.*false$/gm)?.length, 3);
+    t.is(await rootAt(port)('get', '/kept', '--print-value-only'), 'yes\n');
+    t.is((await rootAt(port)('member', 'list')).match(/started.*false$/gm)?.length, 3);
   }
 };
 

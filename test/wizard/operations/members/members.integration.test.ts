@@ -4,21 +4,21 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { memberFolder } from '../../../../wizard/workspace/layout.js';
+import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
-import { etcdctlOf } from './etcdctl.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
-  const etcdctl = etcdctlOf(cluster);
+  const rootAt = (port?: number) => etcdctlFor(atPort(port, asUser(cluster, 'root')));
   const [m1, m2, m3] = cluster.members.map(({ clientPort }) => clientPort);
-  await etcdctl(m1, 'put', '/kept', 'yes');
+  await rootAt(m1)('put', '/kept', 'yes');
   const address = `127.0.0.1:${await freePort()},${await freePort()}`;
   const m4 = Number(/:(\d+),/.exec(address)?.[1]);
 
@@ -27,7 +27,7 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
   t.regex(added.stderr, /update etcd3\.hosts in every patroni\.yml/);
   t.deepEqual([added.code, JSON.parse(added.stdout)], [0, { name: 'm4', state: 'voter' }], added.stderr);
   t.regex(readFileSync(cluster.at('quorate.yaml'), 'utf8'), /- \{ name: m4, .*joins: true \}/);
-  t.is(await etcdctl(m4, 'get', '/kept', '--print-value-only'), 'yes\n');
+  t.is(await rootAt(m4)('get', '/kept', '--print-value-only'), 'yes\n');
   t.is((await cluster.run(['member', 'add', 'm4', address])).code, 0, 'what is done stays done');
 
   const removed = await cluster.run(['member', 'remove', 'm1', '--yes', '--json']);
@@ -43,7 +43,7 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
   const replaced = await cluster.run(['member', 'replace', 'm3', '--yes']);
   t.is(replaced.code, 0, replaced.stderr);
   t.regex(readFileSync(cluster.at('quorate.yaml'), 'utf8'), /name: m3, .*m3\.example\.org/, 'it keeps its other names');
-  t.is(await etcdctl(m3, 'get', '/kept', '--print-value-only'), 'yes\n');
+  t.is(await rootAt(m3)('get', '/kept', '--print-value-only'), 'yes\n');
   const listed = JSON.parse((await cluster.run(['member', 'list', '--json'])).stdout) as {
     members: { name: string; learner: boolean }[];
   };

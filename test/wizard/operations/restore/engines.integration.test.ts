@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { discardData, engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { etcdctlAs } from '../../../support/etcdctl.js';
+import { discardData, engines, succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { summarizeSnapshot } from '../../../../cluster/snapshots.js';
 import { etcdEngine } from '../../../../wizard/engine/etcd.js';
-import { etcdctlWith } from '../../../support/filled-clusters.js';
+import { etcdctlWith } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { freePorts } from '../../../support/ports.js';
 import { execute } from '../../../support/programs.js';

@@ -3,7 +3,8 @@ import test from 'ava';
 import { putOperation } from '#cluster';
 import { readWorkspace, withSession } from '../../../../wizard/library/session.js';
 import { planKeyRestore, restoreKeys } from '../../../../wizard/operations/recovery/missing-keys.js';
-import { engines, etcdctlAs, succeed } from '../../../support/filled-clusters.js';
+import { etcdctlAs } from '../../../support/etcdctl.js';
+import { engines, succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster, rootClient } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 

@@ -86,7 +86,7 @@ for (const engine of enginesOr('etcd')) {
     await exits(t, cluster, 0, 'member', 'add', 'm2', `127.0.0.1:${clientPort},${peerPort}`);
     const both = { members: [...cluster.members, { name: 'm2', clientPort, peerPort }] };
     // A new etcd member serves clients some seconds after it has joined.
-    await eventually('m2 serves', async () => (await canWrite(both, newAnn)) || undefined);
+    await eventually('m2 serves', async () => (await canWrite(both, newAnn).catch(() => false)) || undefined);
     t.true(await canWrite(both, oldApp), 'renewed and added members have certificates of the old CA');
 
     await exits(t, cluster, 0, 'plan');

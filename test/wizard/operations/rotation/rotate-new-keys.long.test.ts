@@ -70,9 +70,7 @@ for (const [engine, when] of [
     const byCa = signedWith(join(leak, 'pki/ca'), ca);
     const byPortal = signedWith(join(leak, 'portal/clients-ca'), ca);
     const viaPortal = (): KitCopy => withChain(byPortal, cluster.at('portal/clients-ca.crt'));
-    const passwordIn = (dir: string) => ({
-      ETCDCTL_USER: `app:${readFileSync(join(dir, 'users/app/app.password'), 'utf8').trim()}`,
-    });
+    const passwordIn = (dir: string) => `app:${readFileSync(join(dir, 'users/app/app.password'), 'utf8').trim()}`;
     const fromLeak = (kit: KitCopy): Promise<boolean[]> =>
       Promise.all([
         canWrite(cluster, byCa),
@@ -122,7 +120,7 @@ tools.serial('passwords that were replaced while the cluster was stopped are set
   await exits(t, cluster, 0, 'apply');
   await exits(t, cluster, 0, 'up', '-d');
   await exits(t, cluster, 0, 'down');
-  const login = () => ({ ETCDCTL_USER: `app:${readFileSync(cluster.at('users/app/app.password'), 'utf8').trim()}` });
+  const login = () => `app:${readFileSync(cluster.at('users/app/app.password'), 'utf8').trim()}`;
   const leaked = login();
   await exits(t, cluster, 2, ...rotateCa, '--new-keys');
   await exits(t, cluster, 0, ...rotateCa, '--finish');

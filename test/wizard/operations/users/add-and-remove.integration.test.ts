@@ -4,19 +4,11 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
+import { asUser, atPort, etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { execute as run } from '../../../support/programs.js';
 import { judge } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
-
-/** etcdctl with the kit in this folder. */
-async function etcdctl(cluster: TestCluster, folder: string, user: string, ...words: string[]): Promise<string> {
-  const file = (end: string): string => join(cluster.dir, folder, end);
-  const tls = [`--cacert=${file('ca.crt')}`, `--cert=${file(`${user}.crt`)}`, `--key=${file(`${user}.key`)}`];
-  const args = [`--endpoints=https://127.0.0.1:${cluster.members[0]?.clientPort}`, ...tls, ...words];
-  return (await run('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' } })).stdout;
-}
+import { eventually, until } from '../../../support/wait.js';
 
 const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });
@@ -24,7 +16,7 @@ const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
   const added = await cluster.run(['user', 'add', 'ann', '--role', 'writer', '--password']);
   t.is(added.code, 0, added.stderr);
   t.is(added.stdout.trim(), cluster.at('users/ann'));
-  t.is(await etcdctl(cluster, 'users/ann', 'ann', '--command-timeout=60s', 'put', '/app/x', '1'), 'OK\n');
+  t.is(await etcdctlFor(asUser(cluster, 'ann'))('--command-timeout=60s', 'put', '/app/x', '1'), 'OK\n');
   const again = await cluster.run(['user', 'add', 'ann', '--role', 'writer', '--password']);
   t.is(again.code, 0, again.stderr);
   const listed = JSON.parse((await cluster.run(['user', 'list', '--json'])).stdout) as { users: { name: string }[] };
@@ -54,19 +46,9 @@ const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
   t.is(mistyped.code, 1);
   t.regex(mistyped.stderr, /there is no user anne/);
   const [kit = ''] = readdirSync(cluster.at('retired/users'));
-  await eventually('the certificate is refused', async () => {
-    const asked = etcdctl(
-      cluster,
-      `retired/users/${kit}`,
-      'ann',
-      '--command-timeout=2s',
-      '--dial-timeout=2s',
-      'get',
-      '/app/x',
-    );
-    return (await asked.catch(() => undefined)) === undefined ? true : undefined;
-  });
-  const withPassword = etcdctl(cluster, 'users/root', 'root', `--user=ann:${password}`, 'get', '/app/x');
+  const retired = atPort(cluster.members[0]?.clientPort, kitIn(cluster.at(`retired/users/${kit}`), 'ann'));
+  await until('the certificate is refused', async () => !(await isAllowed(retired, 'get', '/app/x')));
+  const withPassword = etcdctlFor(asUser(cluster, 'root'))(`--user=ann:${password}`, 'get', '/app/x');
   await t.throwsAsync(withPassword, { message: /authentication failed/ });
   t.notRegex(readFileSync(cluster.at('quorate.yaml'), 'utf8'), /ann/);
   t.is((await cluster.run(['plan'])).code, 0);
@@ -96,13 +78,13 @@ const endsWatches = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const watch = watching(cluster, t);
   await eventually('the watch sees a change', async () => {
-    await etcdctl(cluster, 'users/root', 'root', 'put', '/app/x', 'before');
+    await etcdctlFor(asUser(cluster, 'root'))('put', '/app/x', 'before');
     return watch.seen().includes('before') || undefined;
   });
   const removed = await cluster.run(['user', 'remove', 'app', '--yes']);
   t.is(removed.code, 0, removed.stderr);
   t.regex(removed.stderr, /watches are closed/);
-  await etcdctl(cluster, 'users/root', 'root', 'put', '/app/x', 'after');
+  await etcdctlFor(asUser(cluster, 'root'))('put', '/app/x', 'after');
   await delay(500);
   t.false(watch.seen().includes('after'));
 };

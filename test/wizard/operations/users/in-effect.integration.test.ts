@@ -1,5 +1,6 @@
 import { userInfo } from 'node:os';
-import { discardData, etcdctlAs } from '../../../support/filled-clusters.js';
+import { etcdctlAs } from '../../../support/etcdctl.js';
+import { discardData } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { done, fails, jsonOf } from '../../portal/kits.js';

@@ -22,10 +22,10 @@ import { WizardError } from '../../../../wizard/errors/errors.js';
 import { packKit, unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
 import { findKit, installKitKey, type KitFolder } from '../../../../wizard/operations/users/kit-folder.js';
 import { requestAccess } from '../../../../wizard/operations/users/request.js';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { copyOut } from '../../../support/kit-copies.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { execute } from '../../../support/programs.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 
@@ -78,8 +78,8 @@ const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const root = await findKit(cluster.at('users/root'));
   t.deepEqual(await triedWith(root), ['connection ok', 'identity ok', 'allowed ok', 'refused left-out']);
 
-  const etcdctl = (...words: string[]) => execute('sh', ['-c', `. '${again}/ann.env' && etcdctl "$@"`, 'sh', ...words]);
-  const [, lease = ''] = /lease ([0-9a-f]+) granted/.exec((await etcdctl('lease', 'grant', '600')).stdout) ?? [];
+  const etcdctl = etcdctlFor({ kit: { folder: again, name: 'ann' } });
+  const [, lease = ''] = /lease ([0-9a-f]+) granted/.exec(await etcdctl('lease', 'grant', '600')) ?? [];
   await etcdctl('put', '/app/mine', '1', `--lease=${lease}`);
   const removed = await cluster.run(['user', 'remove', 'ann', '--yes', '--json']);
   t.is(removed.code, 0, removed.stderr);

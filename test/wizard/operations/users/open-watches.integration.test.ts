@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { ExecutionContext } from 'ava';
-import { etcdctlAs, kitFlags } from '../../../support/filled-clusters.js';
+import { etcdctlAs, kitFlags } from '../../../support/etcdctl.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';

@@ -3,9 +3,9 @@ import { createPublicKey, X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { etcdctlFor } from '../../../support/etcdctl.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 
@@ -80,10 +80,9 @@ for (const engine of ['included', 'etcd'] as const) {
       t.is(approved.code, 0, approved.stderr);
       t.regex(approved.stderr, /added user ann\ngranted user ann role writer\n/);
       copyFileSync(join(folder, 'ann.key'), cluster.at('users/ann/ann.key'));
-      const etcdctl = (words: string) =>
-        execute('sh', ['-c', `. ${cluster.at('users/ann/ann.env')} && etcdctl ${words}`]);
-      t.is((await etcdctl('put /app/x y')).stdout, 'OK\n');
-      await t.throwsAsync(etcdctl('put /other y'), { message: /permission denied/ });
+      const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/ann'), name: 'ann' } });
+      t.is(await etcdctl('put', '/app/x', 'y'), 'OK\n');
+      await t.throwsAsync(etcdctl('put', '/other', 'y'), { message: /permission denied/ });
     },
   );
 }

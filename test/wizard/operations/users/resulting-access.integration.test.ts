@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withUser } from '../../../../wizard/plan/edit-text.js';
-import { etcdctlAs } from '../../../support/filled-clusters.js';
+import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { main, runHere } from '../../../support/quorate.js';

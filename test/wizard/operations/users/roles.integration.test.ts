@@ -1,12 +1,13 @@
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { isAllowed } from '../../../support/etcdctl.js';
 import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
 import { eventually } from '../../../support/wait.js';
 import { done, fails, jsonOf, snapshotOf } from '../../portal/kits.js';
 
-const allows = async ({ at }: TestCluster, user: string, command: string): Promise<boolean> =>
-  !(await inKit(at(`users/${user}`), user, `etcdctl --command-timeout 20s --dial-timeout 20s ${command}`)).failed;
+const allows = ({ at }: TestCluster, user: string, command: string): Promise<boolean> =>
+  isAllowed({ kit: { folder: at(`users/${user}`), name: user } }, ...command.split(' '));
 
 for (const engine of ['included', 'etcd'] as const) {
   const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
