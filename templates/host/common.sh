@@ -114,7 +114,7 @@ await_upgrade() {
   is_upgrading || return 0
   stable=0
   for _ in $(seq "$1"); do
-    if listens; then stable=$((stable + 1)); else stable=0; fi
+    if owns_port "$port"; then stable=$((stable + 1)); else stable=0; fi
     [ $stable -lt 5 ] || return 0
     if process | grep -qE '^crashes ([3-9]|..)'; then break; fi
     sleep 1
@@ -127,7 +127,7 @@ run_action() {
   case $action in
     log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_data) "$action" "$@" ;;
     lease | end_lease | copy_header | free_kilobytes | list_backups | send_backup) "$action" "$@" ;;
-    foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
+    foreign_process | foreign_unit | foreign_file | can_ask | ask_member | owns_port) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files | take_over | receive_data | store_copy) "$action" "$@" ;;
     inspect | set_new_cluster | set_initial_cluster | switch_release | roll_back | confirm | stop) lock; "$action" "$@" ;;

@@ -25,7 +25,6 @@ inspect() {
   [ ! -r "$left" ] || sed 's/^/setting /' "$left"
   runtime_facts
   process
-  # After its state: the ports of a member that exits meanwhile would seem to be another program's.
   listening_sockets | sed 's/^/port /'
   identify
   if [ ! -e "$unstarted" ] && is_enabled; then echo "started before"; fi
@@ -55,11 +54,12 @@ probe_host() {
   getconf GNU_LIBC_VERSION 2>/dev/null | sed 's/^glibc/libc/'
   ldconfig -p 2>/dev/null | awk '/=>/ {print "library", $1}'
   ip -o address 2>/dev/null | awk '$3 ~ /^inet/ {sub(/\/.*/, "", $4); print "address", $4}'
+  other_ports | sed 's/^/other-port /'
 }
 
-# Tries a TCP connection to host $1, port $2. Of the shells only bash can; without it the result is unknown.
+# Tries a TCP connection to host $1, port $2. Without bash the result is unknown.
 try_port() {
-  if ! has_command bash || ! has_command timeout; then echo unknown; return; fi
+  if ! can_ask; then echo unknown; return; fi
   if said=$(timeout 5 bash -c ": <>/dev/tcp/$1/$2" 2>&1); then echo open; return; fi
   case $said in
     *"Connection refused"*) echo refused ;;

@@ -98,6 +98,14 @@ check_address() {
     "run it on the host of $member. Behind NAT, set listen of $member in the plan to an address of that host"
 }
 
+# Each requirement has three lines: wizard/runtime/hosts/requirements.ts.
+check_requirements() {
+  host probe_host >"$files/probe"
+  while read -r violation && read -r what && read -r hint; do
+    if grep -qxF "$violation" "$files/probe"; then refuse "$what" "$hint"; fi
+  done <"$files/requirements"
+}
+
 has_release() { grep -qxF "program $release" "$files/facts" || grep -qF "program $release/" "$files/facts"; }
 
 install_release() {
@@ -140,14 +148,9 @@ install_files() {
   if changes_start_files; then send upload_files changed.tar settings; else send upload_files changed.tar; fi
 }
 
-# Of the shells, only bash can send a request.
-can_ask() { command -v bash >/dev/null && command -v timeout >/dev/null; }
+ask_member() { host ask_member "$(value health-port)" "$1"; }
 
-is_healthy() {
-  # shellcheck disable=SC2016
-  timeout 5 bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0"; printf "GET /health HTTP/1.0\r\n\r\n" >&3; head -n 1 <&3' \
-    "$(value health-port)" 2>/dev/null | grep -q ' 200 '
-}
+is_healthy() { ask_member /health | grep -q '^HTTP/1.. 200 '; }
 
 has_exited() { host process | grep -qE '^(crashes [1-9]|unit-state failed)'; }
 
@@ -189,7 +192,7 @@ report() {
     exit 1
   done
   value started
-  if ! can_ask; then echo "not verified that $member is healthy, because this host has no bash: run quorate status"
+  if ! host can_ask; then echo "not verified that $member is healthy, because this host has no bash: run quorate status"
   elif is_healthy; then echo "$member is healthy"
   else echo "$member is not healthy yet: it waits for its peers. A new cluster needs all members, with their peer ports open"
   fi
@@ -210,6 +213,7 @@ if [ "$option" = --uninstall ]; then
 fi
 
 check_address
+check_requirements
 # A member that joins can't begin an empty store.
 if [ "$(value joins)" != true ] && has "started before" && ! has "data .*"; then
   refuse "the data of $member is gone: $data is empty" \

@@ -16,6 +16,7 @@ previous=$ready/.previous
 pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
 . ./pods.sh
 . ./facts.sh
+. ./listeners.sh
 . ./data.sh
 . ./owner.sh
 . ./dir-copy.sh
@@ -23,6 +24,8 @@ pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
 runtime_tools() { echo xargs; }
 
 release_folders() { echo /var/lib; }
+
+member_pids() { grep -lsF "ETCD_PEER_CERT_FILE=$etc/peer.crt" /proc/[0-9]*/environ | cut -d / -f 3; }
 
 ctr_images() { ctr --namespace k8s.io images "$@"; }
 

@@ -12,6 +12,7 @@ if [ -z "$suffix" ]; then bin=/usr/local/bin; else bin=/opt/$unit/bin; fi
 # While an upgrade is unconfirmed: the commands in $bin as they were before it.
 previous=/opt/$unit/.previous
 . ./facts.sh
+. ./listeners.sh
 . ./by-hand.sh
 . ./data.sh
 . ./owner.sh
@@ -24,6 +25,11 @@ runtime_tools() { echo install systemd-sysusers; }
 release_folders() { echo "/opt/$unit $bin"; }
 
 main_pid() { systemctl show --value --property=MainPID "$unit"; }
+
+member_pids() {
+  group=$(property ControlGroup "$unit")
+  [ -z "$group" ] || grep -lsF "$group" /proc/[0-9]*/cgroup | cut -d / -f 3
+}
 
 version_of() { "$1" --version 2>/dev/null | sed -n '1s/^\(etcd Version: \)\{0,1\}\([0-9]\)/\2/p'; }
 

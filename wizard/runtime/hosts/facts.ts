@@ -66,6 +66,8 @@ export interface HostFacts {
 
 /** What only preflight needs. */
 export interface HostProbe {
+  /** The whole report, for `hostRequirements`. */
+  readonly lines: ReadonlySet<string>;
   readonly missingTools: readonly string[];
   /** How far its clock is ahead of this machine's. */
   readonly aheadMs: number;
@@ -148,6 +150,7 @@ export function parseHostProbe(text: string, asked: { readonly from: number; rea
   const sync = number('sync');
   const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
   return {
+    lines: new Set(text.split('\n')),
     missingTools: all('missing'),
     // 0 if the round-trip time can explain the difference.
     aheadMs: clock - Math.min(Math.max(clock, asked.from), asked.to),

@@ -11,7 +11,6 @@ import {
   hasPeerNetwork,
   listenAddress,
   type Member,
-  metricsPort,
   type Plan,
   peerHostOf,
   peerListenAddress,
@@ -20,6 +19,7 @@ import { manualPath } from '../../version.js';
 import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
 import type { MemberFinding } from './preflight.js';
+import { hostRequirements } from './requirements.js';
 
 export interface HostCheckInput {
   readonly plan: Plan;
@@ -65,7 +65,7 @@ export function checkHost(check: HostCheckInput): readonly Finding[] {
     ...when(freeBytes < minFreeBytes, `only ${(freeBytes / 1024 ** 3).toFixed(1)} GB of disk space are free`),
     ...probe.readOnly.map((path) => ({ what: `${path} is on a read-only file system` })),
     ...checkAddress(check),
-    ...(isAdopted ? checkTakeOver(check) : [...checkData(check), ...checkPorts(check)]),
+    ...(isAdopted ? checkTakeOver(check) : [...checkData(check), ...checkRequirements(check)]),
   ];
 }
 
@@ -191,17 +191,8 @@ function checkData({
   );
 }
 
-function checkPorts({ member, facts: { runs, ports, settings } }: HostCheckInput): Finding[] {
-  if (runs && !settings.has('ETCD_NAME')) return [];
-  const listeners = runs ? [...settings].filter(([name]) => name.startsWith('ETCD_LISTEN_')) : [];
-  const isOwn = (port: number): boolean => listeners.some(([, urls]) => `${urls},`.includes(`:${port},`));
-  return [member.clientPort, member.peerPort, metricsPort(member)]
-    .filter((port) => ports.has(port) && !isOwn(port))
-    .map((port) => ({
-      what: `port ${port} is in use by another program`,
-      hint: 'stop that program, or choose other ports in the plan',
-    }));
-}
+const checkRequirements = ({ member, probe }: HostCheckInput): Finding[] =>
+  hostRequirements(member).flatMap(({ fact, what, hint }) => when(probe.lines.has(fact), what, hint));
 
 function checkTakeOver({ layout, member, facts, release }: HostCheckInput): Finding[] {
   if (facts.foreign === undefined) {

@@ -15,6 +15,7 @@ import { hostCrlPath } from '../host-layout.js';
 import { packFiles } from './host.js';
 import type { DirLineage } from './lineage.js';
 import { renderHostRecord } from './record.js';
+import { hostRequirements } from './requirements.js';
 import { type DeploymentContext, hostFiles } from './tree.js';
 
 interface InstallerOptions extends DeploymentContext {
@@ -70,6 +71,9 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
     record: await renderHostRecord(member, options),
+    requirements: hostRequirements(member)
+      .map(({ fact, what, hint }) => `${fact}\n${what}\n${hint}\n`)
+      .join(''),
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),

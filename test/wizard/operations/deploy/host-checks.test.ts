@@ -92,7 +92,7 @@ test(passes, 'a plain server', '');
 test(refuses, 'a wrong clock', 'clock 200000\n', /clock is 199 s ahead/);
 test(refuses, 'a full disk', 'free 100000\n', /only 0\.1 GB of disk space are free/);
 test(refuses, 'another processor', 'architecture aarch64\n', /processor is aarch64/);
-test(refuses, 'a port in use', 'port 00000000:094B\n', /^port 2379 is in use by another program; [^\n]*$/);
+test(refuses, 'a port in use', 'other-port 2379\n', /^port 2379 is in use by another program; [^\n]*$/);
 test(refuses, 'missing commands', 'missing tar\nmissing gzip\n', /commands are missing: tar, gzip/);
 test(refuses, 'an old glibc', 'libc 2.17\n', /has glibc 2\.17, and the release needs 2\.28/);
 test(refuses, 'a missing library', '', /libraries are missing: libatomic\.so\.1/, { libraries: ['libatomic.so.1'] });
