@@ -108,7 +108,7 @@ running_member_facts() {
 }
 
 by_hand_facts() {
-  [ -e "$etc/member.env" ] || has_lost_settings || return 0
+  has_member || return 0
   permission_defects
   timer_defects
   boot_defect "$portal.service"

@@ -55,6 +55,7 @@ probe_host() {
   ldconfig -p 2>/dev/null | awk '/=>/ {print "library", $1}'
   ip -o address 2>/dev/null | awk '$3 ~ /^inet/ {sub(/\/.*/, "", $4); print "address", $4}'
   other_ports | sed 's/^/other-port /'
+  [ "$run" != systemd ] || other_store | sed 's/^/other-store /'
 }
 
 # Tries a TCP connection to host $1, port $2. Without bash the result is unknown.

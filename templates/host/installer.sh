@@ -98,11 +98,13 @@ check_address() {
     "run it on the host of $member. Behind NAT, set listen of $member in the plan to an address of that host"
 }
 
-# Each requirement has three lines: wizard/runtime/hosts/requirements.ts.
+# Each requirement has four lines: wizard/runtime/hosts/requirements.ts.
 check_requirements() {
   host probe_host >"$files/probe"
-  while read -r violation && read -r what && read -r hint; do
-    if grep -qxF "$violation" "$files/probe"; then refuse "$what" "$hint"; fi
+  while read -r violation && read -r severity && read -r what && read -r hint; do
+    grep -qxF "$violation" "$files/probe" || continue
+    [ "$severity" = warning ] || refuse "$what" "$hint"
+    echo "warning: $what" >&2
   done <"$files/requirements"
 }
 
@@ -200,6 +202,8 @@ report() {
 
 inspect
 if ! has "owner-state .*"; then
+  # Before the advice to move data away, which a running etcd may be using.
+  if has "data .*" && [ "$option" != --uninstall ]; then check_requirements; fi
   if has "data .*"; then refuse "$data has data of another installation" "move it away first"; fi
 elif [ "$option" = --uninstall ] || ! has "owner-state archived"; then
   check_owner

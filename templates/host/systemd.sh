@@ -127,6 +127,7 @@ roll_back() {
 was_installed() { echo "$paths" | grep -qE "$1"; }
 
 install_files() {
+  if has_foreign_unit; then keep_foreign_unit; fi
   install_tree "$1"
   chown 0 "$etc"
   if was_installed "^$etc-crl/"; then chmod a+rx "$etc-crl"; fi

@@ -11,7 +11,7 @@ open_files() { for descriptor in "/proc/$(main_pid)/fd/"*; do readlink "$descrip
 # The data folder of such an etcd: where its process has its database open.
 foreign_data() {
   if [ -r "$taking_over" ]; then head -n 1 "$taking_over"; return; fi
-  if [ -e "$etc/member.env" ] || has_lost_settings; then return 0; fi
+  if has_member; then return 0; fi
   open_files | sed -n 's,/member/snap/db$,,p' | head -n 1
 }
 
@@ -25,6 +25,28 @@ foreign_facts() {
   if open_files | grep '[.]wal$' | grep -qvF "$from/member/wal/"; then echo "foreign-log elsewhere"; fi
   echo "foreign-version $(version_of "/proc/$(main_pid)/exe")"
 }
+
+has_member() { [ -e "$etc/member.env" ] || has_lost_settings; }
+
+# If another store runs under the member's unit name: whether it has keys. Only metrics without TLS can show that it has none.
+other_store() {
+  if has_member; then return 0; fi
+  case $(property ActiveState "$unit") in active | activating | reloading) ;; *) return 0 ;; esac
+  count=$(for each in $(own_ports); do http_get "$each" /metrics; done | sed -n 's/^etcd_debugging_mvcc_keys_total //p' | sort -u)
+  case $count in 0) echo empty ;; "") echo unknown ;; *) echo used ;; esac
+}
+
+# Renames the unit and its drop-ins so that systemd ignores them.
+keep_foreign_unit() {
+  for old in "$units/$unit.service.d" "$units/$unit.service"; do
+    if [ ! -e "$old" ] || grep -qs quorate "$old" "$old/kept.conf"; then continue; fi
+    kept=$old.before-quorate
+    [ ! -e "$kept" ] || kept=$kept-$(date -u +%Y%m%dT%H%M%SZ)
+    mv "$old" "$kept"
+  done
+}
+
+has_foreign_unit() { [ -f "$units/$unit.service" ] && ! grep -q quorate "$units/$unit.service" && ! has_member; }
 
 foreign_process() {
   echo "arguments $(one_line_base64 "/proc/$(main_pid)/cmdline")"
@@ -66,10 +88,7 @@ take_over() {
     sync "$taking_over.new"
     mv "$taking_over.new" "$taking_over"
   fi
-  # systemd reads no files with such names.
-  for old in "$units/$unit.service" "$units/$unit.service.d"; do
-    [ ! -e "$old" ] || grep -qs quorate "$old" "$old/kept.conf" || mv "$old" "$old.before-quorate"
-  done
+  keep_foreign_unit
   public_folder "$units/$unit.service.d"
   (umask 022; { echo "[Service]"; echo "# As before quorate deploy"; sed 1d "$taking_over"; } >"$units/$unit.service.d/kept.conf")
   install_files "$received"

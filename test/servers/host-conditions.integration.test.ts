@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { shared } from '../support/shared-fixture.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-import { copyInstaller, folderWithPlan, refused, stateOf } from './site.js';
+import { clientOf, copyInstaller, folderWithPlan, refused, stateOf } from './site.js';
 
 /** The commands that start an etcd from a hand-written unit. */
 const startEtcd = (unit: string, flags = ''): string => `
@@ -24,6 +24,26 @@ const refusals: readonly (readonly [condition: string, commands: string, message
     startEtcd('other', `${otherPorts} --listen-metrics-urls http://127.0.0.1:2381`),
     /port 2381 is in use by another program/,
   ],
+  [
+    'an etcd.service that has keys',
+    `${startEtcd('etcd')}; ./etcdctl put a 1`,
+    /keys have been written to it.*adopt.*cluster\.instance/s,
+  ],
+  [
+    'an etcd.service that has keys, on other ports',
+    `${startEtcd('etcd', otherPorts)}; ./etcdctl --endpoints 127.0.0.1:3379 put a 1`,
+    /keys have been written to it/,
+  ],
+  [
+    'an etcd.service that has keys from before its restart',
+    `${startEtcd('etcd')}; ./etcdctl put a 1; systemctl restart etcd`,
+    /keys have been written to it/,
+  ],
+  [
+    'an etcd.service with TLS',
+    startEtcd('etcd', `--auto-tls ${clientsAt('https://127.0.0.1:2379')}`),
+    /it may have keys/,
+  ],
 ];
 
 const siteOf = shared(async (t) => {
@@ -32,7 +52,7 @@ const siteOf = shared(async (t) => {
   for (const program of ['etcd', 'etcdctl']) await copyFile(`/usr/bin/${program}`, join(host.disk, 'root', program));
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
-  return { host, admin };
+  return { host, admin, network };
 });
 
 for (const [condition, commands, message] of refusals)
@@ -46,3 +66,25 @@ for (const [condition, commands, message] of refusals)
     t.is(await stateOf(host), before);
     t.is(await host.run('ls /opt'), '');
   });
+
+const replaceable = {
+  'has no keys': startEtcd('etcd'),
+  'was stopped, as the refusal advises': `${startEtcd('etcd')}; ./etcdctl put a 1; systemctl stop etcd`,
+};
+
+for (const [condition, commands] of Object.entries(replaceable))
+  for (const route of ['an installer', 'deploy'])
+    onServers.serial(`${route} replaces an etcd that ${condition}, and keeps its unit and data`, async (t) => {
+      const { host, network } = await siteOf(t);
+      const admin = await folderWithPlan(t, network, { engine: 'etcd' });
+      await host.run(commands);
+      const unit = await host.run('cat /etc/systemd/system/etcd.service');
+      if (route === 'deploy') await admin.done('deploy', '--yes', ...programOf('etcd'));
+      await copyInstaller(admin, host, 'replace.sh', ...programOf('etcd'));
+      t.teardown(() => host.run(`sh replace.sh --uninstall --data; ${removeEtcd}`));
+      if (route !== 'deploy') t.regex(await host.run('sh replace.sh'), /m1 is healthy/);
+      const app = await clientOf(t, network, admin, 'app');
+      t.is(await app('put', '/app/a', '1'), 'OK');
+      t.is(await host.run('cat /etc/systemd/system/etcd.service.before-quorate'), unit);
+      t.is(await host.run('ls /data/etcd'), 'member\n');
+    });

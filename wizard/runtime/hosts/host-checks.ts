@@ -17,9 +17,9 @@ import {
 } from '../../plan/plan.js';
 import { manualPath } from '../../version.js';
 import type { HostLayout } from '../host-layout.js';
-import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
+import type { HostFacts, HostProbe } from './facts.js';
 import type { MemberFinding } from './preflight.js';
-import { hostRequirements } from './requirements.js';
+import { type HostRequirement, hostRequirements } from './requirements.js';
 
 export interface HostCheckInput {
   readonly plan: Plan;
@@ -65,7 +65,7 @@ export function checkHost(check: HostCheckInput): readonly Finding[] {
     ...when(freeBytes < minFreeBytes, `only ${(freeBytes / 1024 ** 3).toFixed(1)} GB of disk space are free`),
     ...probe.readOnly.map((path) => ({ what: `${path} is on a read-only file system` })),
     ...checkAddress(check),
-    ...(isAdopted ? checkTakeOver(check) : [...checkData(check), ...checkRequirements(check)]),
+    ...(isAdopted ? checkTakeOver(check) : [...checkRequirements(check, 'error'), ...checkData(check)]),
   ];
 }
 
@@ -191,8 +191,13 @@ function checkData({
   );
 }
 
-const checkRequirements = ({ member, probe }: HostCheckInput): Finding[] =>
-  hostRequirements(member).flatMap(({ fact, what, hint }) => when(probe.lines.has(fact), what, hint));
+const checkRequirements = (
+  { member, layout, probe }: HostCheckInput,
+  severity: HostRequirement['severity'],
+): Finding[] =>
+  hostRequirements(member, layout)
+    .filter((each) => each.severity === severity && probe.lines.has(each.fact))
+    .map(({ what, hint }) => ({ what, hint }));
 
 function checkTakeOver({ layout, member, facts, release }: HostCheckInput): Finding[] {
   if (facts.foreign === undefined) {
@@ -227,8 +232,7 @@ export function hostWarnings(check: HostCheckInput): readonly string[] {
       syncMs > goodSyncMs,
       `its disk takes ${syncMs.toFixed(0)} ms for a durable write: each write to the store takes at least that long`,
     ),
-    // Debian starts an etcd when its package is installed.
-    ...when(!isAdopted && runsForeignEtcd(facts), 'another etcd runs there: it will be stopped, and its data is kept'),
+    ...(isAdopted ? [] : checkRequirements(check, 'warning')),
   ];
   const version = (release ?? facts.release)?.version ?? '';
   const ofVersion = [

@@ -71,8 +71,8 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
     record: await renderHostRecord(member, options),
-    requirements: hostRequirements(member)
-      .map(({ fact, what, hint }) => `${fact}\n${what}\n${hint}\n`)
+    requirements: hostRequirements(member, layout)
+      .map(({ fact, severity, what, hint = '' }) => `${fact}\n${severity}\n${what}\n${hint}\n`)
       .join(''),
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
