@@ -5,12 +5,16 @@
 #   --uninstall --data  removes the data as well
 #   --replace-ca        after DIR was lost: installs although the member trusts another CA
 #   --recover           after the newest copy of DIR was lost: installs although the host was deployed from that copy
+#   --ignore-quorum     restarts the member although the cluster loses its quorum meanwhile
 # A tar archive follows this script, with the host script, the member's files, and the values that `value` reads.
 set -eu
 export PATH="/usr/local/sbin:/usr/local/bin:${PATH:-/usr/bin}:/usr/sbin:/usr/bin:/sbin:/bin"
+ignores_quorum=false
 case "$*" in
   "" | --uninstall | "--uninstall --data" | --replace-ca | --recover) option=${1:-} ;;
-  *) echo "usage: sh $0 [--uninstall [--data] | --replace-ca | --recover]" >&2; exit 2 ;;
+  --ignore-quorum) option='' ignores_quorum=true ;;
+  "--recover --ignore-quorum" | "--ignore-quorum --recover") option=--recover ignores_quorum=true ;;
+  *) echo "usage: sh $0 [--uninstall [--data] | --replace-ca | [--recover] [--ignore-quorum]]" >&2; exit 2 ;;
 esac
 [ "$(id -u)" = 0 ] || { echo "run it as root" >&2; exit 1; }
 files=$(mktemp -d)
@@ -110,6 +114,8 @@ check_requirements() {
 
 has_release() { grep -qxF "program $release" "$files/facts" || grep -qF "program $release/" "$files/facts"; }
 
+lacks_release() { [ -n "$release" ] && ! has_release; }
+
 install_release() {
   if [ -e "$files/release" ]; then
     echo "installing the release $release"
@@ -134,8 +140,9 @@ effective_lines() {
   awk '/^#/ || /^$/ || /^ETCD_INITIAL_CLUSTER(_STATE)?=/ {next} /- name: ETCD_INITIAL_CLUSTER(_STATE)?$/ {getline; next} {print}' "$1"
 }
 
-changes_start_files() {
-  for path in $(value read-at-start); do
+# Whether one of the files in the list $1 would change in effect.
+differs() {
+  for path in $(value "$1"); do
     [ -f "$path" ] && [ "$(effective_lines "$path")" = "$(effective_lines "$files/tree$path")" ] || return 0
   done
   return 1
@@ -147,42 +154,10 @@ install_files() {
   if has "owner-state installed"; then sed 's/^/installing /' "$files/changed"; else echo "installing settings and certificates"; fi
   # shellcheck disable=SC2046 # The paths have no spaces.
   tar -cf "$files/changed.tar" -C "$files/tree" $(cut -c 2- "$files/changed")
-  if changes_start_files; then send upload_files changed.tar settings; else send upload_files changed.tar; fi
+  if differs read-at-start; then send upload_files changed.tar settings; else send upload_files changed.tar; fi
 }
 
-ask_member() { host ask_member "$(value health-port)" "$1"; }
-
-is_healthy() { ask_member /health | grep -q '^HTTP/1.. 200 '; }
-
-has_exited() { host process | grep -qE '^(crashes [1-9]|unit-state failed)'; }
-
-await_health() {
-  deadline=$(($(date +%s) + $1))
-  until is_healthy; do
-    if has_exited || [ "$(date +%s)" -ge $deadline ]; then return 1; fi
-    sleep 0.5
-  done
-}
-
-give_up() {
-  host log 10 >&2
-  if has "upgrade unconfirmed"; then
-    host roll_back
-    echo "error: the member failed with the new release, and was restarted with its previous one" >&2
-  else printf 'error: %s is not healthy; its log is above\nhint: repair it before you change another host\n' "$member" >&2
-  fi
-  exit 1
-}
-
-# A member that was healthy has to be so again, so that the next host can follow. Others may still wait for their peers.
-restart_member() {
-  if has "state active"; then echo "restarting $member"; fi
-  { host restart && host await_upgrade "$(value start-seconds)"; } || give_up
-  host await_data
-  if $was_healthy; then await_health "$(value start-seconds)" || give_up
-  elif ! await_health 5 && has_exited; then give_up
-  fi
-}
+. ./installer-restart.sh
 
 report() {
   inspect
@@ -232,14 +207,19 @@ restart=false
 mkdir "$files/tree"
 tar -xpf "$files/tree.tar" -C "$files/tree"
 
-[ -z "$release" ] || has_release || install_release
+if [ "$option" != --replace-ca ] && has "owner-state installed" && is_listening; then
+  if needs_restart && ! $ignores_quorum; then check_quorum; fi
+  if differs settings-file; then save_settings; fi
+fi
+
+if lacks_release; then install_release; fi
 [ ! -e "$files/tools" ] || has "tools-release $(value tools)" || send upload_tools tools "$(value tools)"
 host record <"$files/record"
 if [ "$(value portal)" != true ] && has "file .*-portal.service"; then host remove_portal; fi
 if [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; then host remove_upkeep; fi
 install_files
 inspect
-if $restart || ! has "state active" || has "restart .*" || has "upgrade unconfirmed"; then restart_member
+if $restart || ! has "state active" || has_pending_restart; then restart_member
 else echo "$member needs no restart"
 fi
 host confirm

@@ -15,7 +15,7 @@ import { hostCrlPath } from '../host-layout.js';
 import { packFiles } from './host.js';
 import type { DirLineage } from './lineage.js';
 import { renderHostRecord } from './record.js';
-import { hostRequirements } from './requirements.js';
+import { hostRequirements, peersForRestart } from './requirements.js';
 import { type DeploymentContext, hostFiles } from './tree.js';
 
 interface InstallerOptions extends DeploymentContext {
@@ -49,6 +49,8 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     listen: isUnspecified(listen) ? '' : listen,
     host: plan.members.map(({ name, host }) => `${name} ${host}`),
     'read-at-start': [...layout.startFiles(member), ...(engine.reloadsCa ? [] : [join(layout.etc, memberFiles.ca)])],
+    'settings-file': layout.startFiles(member),
+    'peers-for-restart': peersForRestart(plan.members, member),
     joins: member.joins === true,
     portal: plan.portal?.member === member.name,
     upkeep: hasHostUpkeep(plan),

@@ -4,6 +4,7 @@ import type { Release } from '../../../../wizard/packaging/release.js';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
 import { parseHostFacts, parseHostProbe } from '../../../../wizard/runtime/hosts/facts.js';
 import { checkHost } from '../../../../wizard/runtime/hosts/host-checks.js';
+import { peersForRestart } from '../../../../wizard/runtime/hosts/requirements.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
@@ -201,4 +202,24 @@ test('a new host whose ssh still leads to the running member is a case for membe
     check(running, { member: { ssh: 'root@old' } }),
     /root@old.*set host back to 10\.0\.0\.9.*member replace m1 10\.0\.0\.1/,
   );
+});
+
+test('an installer needs a majority of the voters besides its member, even if one peer is a learner', (t) => {
+  const needed = (count: number, added?: string): number => {
+    const names = Array.from({ length: count }, (_, at) => `m${at + 1}`);
+    return peersForRestart(
+      names.map((name) => ({ ...member, name, ...(name === added && { joins: true }) })),
+      member,
+    );
+  };
+  const counts = [1, 2, 3, 4, 5, 7];
+  t.deepEqual(
+    counts.map((count) => needed(count)),
+    [0, 0, 2, 3, 3, 4],
+  );
+  t.deepEqual(
+    counts.map((count) => needed(count, 'm2')),
+    [0, 0, 2, 3, 4, 5],
+  );
+  t.is(needed(5, 'm1'), 3);
 });

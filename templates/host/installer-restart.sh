@@ -1,0 +1,78 @@
+# The part of installer.sh that restarts the member, and undoes a change with which it does not start.
+
+ask_member() { host ask_member "$(value health-port)" "$1"; }
+
+is_healthy() { ask_member /health | grep -q '^HTTP/1.. 200 '; }
+
+is_listening() { host owns_port "$(value port)"; }
+
+has_pending_restart() { has "restart .*" || has "upgrade unconfirmed"; }
+
+needs_restart() { lacks_release || differs read-at-start || has_pending_restart; }
+
+# The member's metrics show its connected peers without credentials. One that was just restarted may need a moment.
+check_quorum() {
+  needed=$(value peers-for-restart)
+  [ "$needed" -gt 0 ] || return 0
+  for _ in 1 2 3 4 5; do
+    ask_member /metrics >"$files/metrics"
+    if ! grep -q '^etcd_server_has_leader ' "$files/metrics"; then
+      echo "warning: not verified that the cluster keeps its quorum, because the metrics of $member can't be read" >&2
+      return 0
+    fi
+    if grep -qx 'etcd_server_is_learner 1' "$files/metrics"; then return 0; fi
+    connected=$(grep -c '^etcd_network_active_peers{.*} 1$' "$files/metrics" || true)
+    [ "$connected" -lt "$needed" ] || return 0
+    sleep 1
+  done
+  # Without a leader there is no quorum to lose, and this change may be the repair.
+  grep -qx 'etcd_server_has_leader 1' "$files/metrics" || return 0
+  refuse "$member needs a restart, during which the cluster may lose its quorum: it is connected to $connected of the $needed peers that this needs" \
+    "start the members that quorate status reports as down. To accept the outage, add --ignore-quorum"
+}
+
+# Only the settings and the unit: a rollback must not undo a revocation or a renewal.
+save_settings() {
+  # shellcheck disable=SC2046 # The paths have no spaces.
+  tar -cf "$files/previous.tar" -C / $(value settings-file | cut -c 2-) 2>/dev/null || rm -f "$files/previous.tar"
+}
+
+has_exited() { host process | grep -qE '^(crashes [1-9]|unit-state failed)'; }
+
+await_health() {
+  deadline=$(($(date +%s) + $1))
+  until is_healthy; do
+    if has_exited || [ "$(date +%s)" -ge $deadline ]; then return 1; fi
+    sleep 0.5
+  done
+}
+
+# A member that runs keeps its new settings, since it may only be waiting for its peers to get them too.
+has_bad_settings() { [ -e "$files/previous.tar" ] && { has_exited || ! is_listening; }; }
+
+give_up() {
+  host log 10 >&2
+  if has "upgrade unconfirmed"; then
+    if has_bad_settings; then send upload_files previous.tar; fi
+    host roll_back
+    echo "error: the member failed with the new release, and was restarted with its previous one" >&2
+  elif has_bad_settings; then
+    send upload_files previous.tar
+    host restart
+    if await_health "$(value start-seconds)"; then state="is healthy again"; else state="is not healthy yet"; fi
+    echo "error: $member did not start with the new settings; its log is above. The change was rolled back, and $member $state" >&2
+    echo "hint: correct the plan, and write the installers again before you change another host" >&2
+  else printf 'error: %s is not healthy; its log is above\nhint: repair it before you change another host\n' "$member" >&2
+  fi
+  exit 1
+}
+
+# A member that was healthy has to be so again, so that the next host can follow. Others may still wait for their peers.
+restart_member() {
+  if has "state active"; then echo "restarting $member"; fi
+  { host restart && host await_upgrade "$(value start-seconds)"; } || give_up
+  host await_data
+  if $was_healthy; then await_health "$(value start-seconds)" || give_up
+  elif ! await_health 5 && has_exited; then give_up
+  fi
+}
