@@ -1,6 +1,5 @@
 // A test file's name chooses its suite: CONTRIBUTING.md.
-import { longestFirst } from './scripts/durations.mjs';
-import { filesAtOnce, filesOfSuites, timeoutOf } from './scripts/suites.mjs';
+import { filesOfSuites, timeoutOf } from './scripts/suites.mjs';
 import { node } from './scripts/tools.mjs';
 
 // `npm test` has built already; `npx ava [FILE…]` has not.
@@ -10,13 +9,13 @@ const files = named.length > 0 ? named : filesOfSuites(['unit']);
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
-  files: named.length > 0 ? ['test/**/*.test.ts'] : files,
+  files: named.length > 0 ? ['test/**/*.test.ts', 'test/support/batch.ts'] : files,
   typescript: { rewritePaths: { 'test/': 'dist/test/' }, compile: false },
   require: ['./dist/test/support/worker.js'],
   // Commands for a StatefulSet must not query the developer's own cluster.
   environmentVariables: { KUBECONFIG: '/dev/null' },
-  sortTestFiles: longestFirst(),
-  concurrency: filesAtOnce,
+  // Tests that share a thread would make each other miss their deadlines. `npm test` runs several AVAs instead.
+  serial: true,
   timeout: timeoutOf(files),
   workerThreads: false,
 };

@@ -1,37 +1,26 @@
-// How long test files take. test/support/worker.ts records each run; test/durations.json keeps the figures that order the queue.
+// test/durations.json orders the queue. Each file is recorded with an equal share of its batch's time.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { testName } from './suites.mjs';
 
-export const recordedFile = 'dist/test/durations.tsv';
 const savedFile = 'test/durations.json';
-/** Shorter files run last, in any order. */
-const minSavedSeconds = 10;
-
-/** `/src/test/pki/csr.integration.test.ts` -> `pki/csr.integration` @param {string} path @returns {string} */
-export const testName = (path) => path.replaceAll('\\', '/').replace(/^(.*\/)?test\/|\.test\.[jt]s$/g, '');
 
 /** @returns {Record<string, number>} seconds by name */
 const savedDurations = () => JSON.parse(readFileSync(savedFile, 'utf8'));
 
-/** @returns {(a: string, b: string) => number} orders test files */
-export function longestFirst() {
+/** @param {readonly string[][]} batches @returns {string[][]} */
+export function longestFirst(batches) {
   const durations = savedDurations();
-  const secondsOf = (file) => durations[testName(file)] ?? 0;
-  return (a, b) => secondsOf(b) - secondsOf(a);
+  const secondsOf = (files) => files.reduce((sum, file) => sum + (durations[testName(file)] ?? 1), 0);
+  return batches.toSorted((a, b) => secondsOf(b) - secondsOf(a));
 }
 
-/** @returns {[name: string, seconds: number][]} the files of the last run, longest first */
-export function recordedDurations() {
-  const lines = existsSync(recordedFile) ? readFileSync(recordedFile, 'utf8').trim().split('\n') : [];
-  return lines
-    .map((line) => line.split('\t'))
-    .map(([path, seconds]) => [testName(path), Math.round(Number(seconds))])
-    .sort(([, a], [, b]) => b - a);
-}
-
-/** Updates the saved figures with those of the last run. @returns {void} */
-export function saveDurations() {
-  const kept = Object.entries({ ...savedDurations(), ...Object.fromEntries(recordedDurations()) })
-    .filter(([name, seconds]) => seconds >= minSavedSeconds && existsSync(`test/${name}.test.ts`))
+/** @param {readonly import('./batches.mjs').Result[]} results @returns {void} */
+export function saveDurations(results) {
+  const measured = results
+    .filter(({ code }) => code === 0)
+    .flatMap(({ files, seconds }) => files.map((file) => [testName(file), Math.round(seconds / files.length)]));
+  const kept = Object.entries({ ...savedDurations(), ...Object.fromEntries(measured) })
+    .filter(([name, seconds]) => seconds > 1 && existsSync(`test/${name}.test.ts`))
     .sort(([a], [b]) => a.localeCompare(b, 'en'));
   writeFileSync(savedFile, `${JSON.stringify(Object.fromEntries(kept), undefined, 2)}\n`);
 }

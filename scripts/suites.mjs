@@ -1,25 +1,29 @@
 import { readdirSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 
-export const suiteNames = ['unit', 'integration', 'long'];
+/**
+ * `timeoutMinutes` limits each test. Up to `filesPerBatch` files share a process if their paths below test/ begin with the
+ * same `folderDepth` folders.
+ */
+export const suites = {
+  unit: { timeoutMinutes: 2, filesPerBatch: 20, folderDepth: 1 },
+  integration: { timeoutMinutes: 10, filesPerBatch: 8, folderDepth: 2 },
+  long: { timeoutMinutes: 40, filesPerBatch: 1, folderDepth: 0 },
+};
 
-/** Most of the longer files spend part of their time waiting for elections and timeouts. */
-export const filesAtOnce = availableParallelism() + 1;
+export const suiteNames = Object.keys(suites);
 
 /** `a.test.ts` -> `unit`, `a.long.test.ts` -> `long` @param {string} file @returns {string} */
-const suiteOf = (file) => /\.(integration|long)\.test\.ts$/.exec(file)?.[1] ?? 'unit';
+export const suiteOf = (file) => /\.(integration|long)\.test\.ts$/.exec(file)?.[1] ?? 'unit';
 
-/** @param {readonly string[]} suites @returns {string[]} their test files, sorted */
-export const filesOfSuites = (suites) =>
+/** `test/pki/csr.integration.test.ts` -> `pki/csr.integration` @param {string} file @returns {string} */
+export const testName = (file) => file.replaceAll('\\', '/').replace(/^test\/|\.test\.ts$/g, '');
+
+/** @param {readonly string[]} names @returns {string[]} their test files, sorted */
+export const filesOfSuites = (names) =>
   readdirSync('test', { recursive: true })
-    .filter((path) => path.endsWith('.test.ts') && suites.includes(suiteOf(path)))
+    .filter((path) => path.endsWith('.test.ts') && names.includes(suiteOf(path)))
     .map((path) => `test/${path.replaceAll('\\', '/')}`)
     .sort();
 
-const idleMinutes = { unit: 2, integration: 10, long: 30 };
-
-/**
- * The time limit of tests: if none finishes for this long, AVA names those that are pending, and fails.
- * @param {readonly string[]} files @returns {string}
- */
-export const timeoutOf = (files) => `${Math.max(...files.map((file) => idleMinutes[suiteOf(file)]))}m`;
+/** @param {readonly string[]} files @returns {string} as AVA takes it */
+export const timeoutOf = (files) => `${Math.max(...files.map((file) => suites[suiteOf(file)].timeoutMinutes))}m`;

@@ -1,10 +1,10 @@
 // `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds what has changed, then runs the given test files, or the unit suite.
 // CONTRIBUTING.md describes --suite=NAME[,NAME], --part=K/N, --update, --resume and --save-durations.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import { longestFirst, recordedDurations, recordedFile, saveDurations } from './durations.mjs';
-import { runFileByFile } from './file-by-file.mjs';
+import { runBatches, summarize, toBatches } from './batches.mjs';
+import { longestFirst, saveDurations } from './durations.mjs';
 import { filesOfSuites, suiteNames } from './suites.mjs';
 import { binOf, exitCodeOf, node, outputOf } from './tools.mjs';
 
@@ -26,12 +26,12 @@ function sourcePath(file) {
 /** Whether a test compares with a file that it can also write. */
 const canUpdate = (file) => /QUORATE_UPDATE|support\/screens\.js/.test(readFileSync(file, 'utf8'));
 
-/** Deals the files out in turn, so that the parts take similar times. @param {string[]} files @returns {string[]} */
-function partOf(files, part = '1/1') {
+/** Deals the batches out in turn, so that the parts take similar times. @param {string[][]} batches @returns {string[][]} */
+function partOf(batches, part = '1/1') {
   const [, number, count] = (/^(\d+)\/(\d+)$/.exec(part) ?? []).map(Number);
   if (!(number >= 1 && number <= count)) failUsage(`there is no part ${part}: the second of four is --part=2/4`);
-  if (number > files.length) failUsage(`part ${part} has no files`);
-  return files.toSorted(longestFirst()).filter((_, position) => position % count === number - 1);
+  if (number > batches.length) failUsage(`part ${part} has no files`);
+  return longestFirst(batches).filter((_, position) => position % count === number - 1);
 }
 
 const isTestFile = (arg) => !arg.startsWith('-') && /\.test\.[jt]s$/.test(arg);
@@ -46,9 +46,9 @@ const optionValue = (name) => args.findLast((arg) => arg.startsWith(`--${name}=`
 const suites = (optionValue('suite') ?? 'unit').split(',');
 for (const suite of suites)
   if (!suiteNames.includes(suite)) failUsage(`there is no suite ${suite}: use ${suiteNames.join(', ')}`);
-const selected = partOf(files.length > 0 ? files : filesOfSuites(suites), optionValue('part'));
+const selected = files.length > 0 ? files : filesOfSuites(suites);
+const batches = partOf(toBatches(selected), optionValue('part'));
 
-const ava = (...words) => [binOf('ava'), ...words, ...options];
 const environment = {
   QUORATE_BUILT: '1',
   // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
@@ -56,8 +56,9 @@ const environment = {
   ...(updates && { QUORATE_UPDATE: '1' }),
 };
 
-/** The tests of a long file take turns, because other files run beside it. */
-const runLongFile = (file) => outputOf(ava(file, '--serial'), environment);
+/** @param {readonly string[]} batch @returns {string[]} */
+const avaFor = (batch) =>
+  batch.length === 1 ? [binOf('ava'), ...batch] : [binOf('ava'), 'test/support/batch.ts', '--', ...batch];
 
 /** The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys differently. */
 function refuseLibreSsl() {
@@ -72,11 +73,11 @@ refuseLibreSsl();
 // The tests of the package compile a program against its types.
 const needsTypes = selected.some((file) => file.includes('/package/'));
 node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : [])]);
-rmSync(recordedFile, { force: true });
-process.exitCode = suites.includes('long')
-  ? await runFileByFile(selected, args.includes('--resume'), runLongFile)
-  : exitCodeOf(ava(...selected), environment);
-if (args.includes('--save-durations')) saveDurations();
-if (suites.includes('integration'))
-  for (const [name, seconds] of recordedDurations().slice(0, 10))
-    process.stdout.write(`${String(seconds).padStart(5)} s  ${name}\n`);
+// One AVA prints each result at once, and applies options such as --match to all files together.
+if (options.length > 0 || selected.length === 1)
+  process.exit(exitCodeOf([binOf('ava'), ...batches.flat(), ...options], environment));
+
+const results = await runBatches(batches, args.includes('--resume'), (batch) => outputOf(avaFor(batch), environment));
+if (args.includes('--save-durations')) saveDurations(results);
+process.stdout.write(summarize(results));
+process.exitCode = results.every(({ code }) => code === 0) ? 0 : 1;

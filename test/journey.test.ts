@@ -53,7 +53,6 @@ function connectWithKit(t: ExecutionContext, dir: string, user: string): EtcdCli
 }
 
 test('the wizard starts a cluster with auth on, and a new user gets exactly the keys of their role', async (t) => {
-  t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   t.teardown(async () => {
     await stopAllMembers(dir);
@@ -74,7 +73,6 @@ test('the wizard starts a cluster with auth on, and a new user gets exactly the 
 });
 
 test('the wizard writes systemd units for servers', async (t) => {
-  t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   await runWizard(t, dir, [
     ['Where will the cluster run', '3'],

@@ -148,7 +148,6 @@ async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Pr
 export function testTopic(tools: Judge, kind: SiteKind, engine: EngineName, topic: Topic): void {
   if ((topic.only ?? kind) !== kind) return;
   tools.serial(`${engine}: edits of ${topic.title} have their outcomes`, async (t) => {
-    t.timeout(900_000);
     await runTopic(t, await Cluster.create(t, kind, engine, topic.spareHosts), topic);
   });
 }

@@ -1,3 +1,5 @@
+// Needs its own process: the table has a top-level await.
+
 import test from 'ava';
 import * as z from 'zod';
 import { planSchema } from '../../wizard/plan/schema.js';

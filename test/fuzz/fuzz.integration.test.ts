@@ -4,10 +4,9 @@ import { startOurs } from '../differential/servers.js';
 import { fc } from '../support/fast-check.js';
 import { Target } from './member.js';
 import { encodedMessage } from './messages.js';
-import { count, methods, ourFault, requestType, seed, timeoutMs } from './methods.js';
+import { count, methods, ourFault, requestType, seed } from './methods.js';
 
 test('whatever a message says, it is answered in time and in the words of etcd, and a refusal changes nothing', async (t) => {
-  t.timeout(timeoutMs);
   const target = new Target(await startOurs(t));
   t.teardown(() => target.close());
   await target.secure();

@@ -4,7 +4,7 @@ import { startOurs } from '../differential/servers.js';
 import { fc } from '../support/fast-check.js';
 import { jsonBody } from './json.js';
 import { Target } from './member.js';
-import { count, methods, ourFault, requestType, seed, timeoutMs } from './methods.js';
+import { count, methods, ourFault, requestType, seed } from './methods.js';
 
 /** As gRPC's codes come out over HTTP. */
 const statuses = new Set([200, 400, 401, 403, 404, 409, 412, 429, 501, 503, 504]);
@@ -25,7 +25,6 @@ function messageOf(text: string): string | undefined {
 }
 
 test('whatever JSON the gateway is sent, it is answered in time and in its own words, and a refusal changes nothing', async (t) => {
-  t.timeout(timeoutMs);
   const target = new Target(await startOurs(t));
   t.teardown(() => target.close());
   await target.secure();

@@ -26,6 +26,3 @@ export function requestType(path: string): protobuf.Type {
 
 /** Nobody who sends something is told that something went wrong inside. */
 export const ourFault = /internal error|undefined|(?<!not )null|TypeError|RangeError|Assertion/;
-
-/** It takes as long as it takes, and not much more. */
-export const timeoutMs = Math.max(120_000, 200 * count * methods.length);

@@ -12,8 +12,7 @@ import { page } from './pages.js';
 
 let cluster: LocalCluster;
 
-test.before('five members come up', async (t) => {
-  t.timeout(120_000);
+test.before('five members come up', async () => {
   cluster = await LocalCluster.start('included', 5);
 });
 
@@ -118,7 +117,6 @@ judge('etcdctl').serial('etcdctl finds five members healthy', async (t) => {
 });
 
 judge('etcd', 'etcdctl').serial('five members of etcd come up from the same plan', async (t) => {
-  t.timeout(120_000);
   const theirs = await LocalCluster.start('etcd', 5);
   try {
     const { stdout, stderr } = await theirs.shell('app', 'etcdctl put /app/1 one && etcdctl endpoint health --cluster');

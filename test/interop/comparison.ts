@@ -15,8 +15,7 @@ export class Comparison {
   constructor(judge: Judge, count: number) {
     this.#judge = judge;
     if (!judge.present) return;
-    test.before(`${count} of each engine come up`, async (t) => {
-      t.timeout(120_000);
+    test.before(`${count} of each engine come up`, async () => {
       this.#clusters = Promise.all([LocalCluster.start('etcd', count), LocalCluster.start('included', count)]);
       await this.#clusters;
     });
@@ -29,7 +28,6 @@ export class Comparison {
   story(name: string): void {
     const { title, steps } = readStory(name);
     this.#judge.serial(title, async (t) => {
-      t.timeout(120_000);
       const differing: Record<string, unknown> = {};
       for (const step of steps) {
         const [expected, got] = await this.#answers(t, step);

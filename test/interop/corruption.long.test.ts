@@ -12,8 +12,7 @@ const etcdctl = judge('etcdctl');
 let cluster: LocalCluster;
 
 if (etcdctl.present) {
-  test.before('three members come up', async (t) => {
-    t.timeout(120_000);
+  test.before('three members come up', async () => {
     cluster = await LocalCluster.start('included', 3);
   });
   test.after.always('they go down', () => cluster?.stop());
@@ -37,7 +36,6 @@ async function damage(name: string): Promise<void> {
 const succeeded = (t: ExecutionContext, { code, stderr }: Ended): void => void t.is(code, 0, stderr);
 
 etcdctl.serial('a member with other data than its peers ends at its start, when it was told to look', async (t) => {
-  t.timeout(120_000);
   await cluster.as('app', async (client) => {
     for (let n = 0; n < 20; n++) await client.put(`/app/${n}`, `value ${n}`);
   });
@@ -68,7 +66,6 @@ etcdctl.serial('a member with other data than its peers ends at its start, when 
 });
 
 etcdctl.serial('by default it raises CORRUPT for itself, and nobody writes until it is disarmed', async (t) => {
-  t.timeout(120_000);
   succeeded(t, await cluster.quorate('down'));
   // Two members alone could not tell whose data is wrong.
   for (const name of ['m1', 'm2']) await cluster.startMember(name, {});

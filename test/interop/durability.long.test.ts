@@ -13,8 +13,7 @@ import { Writers } from './writers.js';
 
 let cluster: LocalCluster;
 
-test.before('three members come up', async (t) => {
-  t.timeout(120_000);
+test.before('three members come up', async () => {
   cluster = await LocalCluster.start('included', 3);
 });
 
@@ -30,7 +29,6 @@ const leader = (): Promise<string> =>
 
 /** Kills members under load, brings them back with `quorate up`, and looks for what was acknowledged. */
 async function killUnderLoad(t: ExecutionContext, prefix: string, members: readonly string[]): Promise<void> {
-  t.timeout(120_000);
   const writers = new Writers(cluster, prefix, 8);
   try {
     await writers.progress(200);
@@ -61,7 +59,6 @@ test.serial('no acknowledged put is lost when all members are killed at once und
 });
 
 test.serial('who comes back answers nobody before they have what was acknowledged', async (t) => {
-  t.timeout(120_000);
   for (const round of ['1', '2']) {
     await cluster.as('app', (client) => client.put('/app/last', round));
     await cluster.kill(cluster.members);
@@ -80,7 +77,6 @@ test.serial('who comes back answers nobody before they have what was acknowledge
 });
 
 test.serial('who is alone answers nobody, and status says why', async (t) => {
-  t.timeout(60_000);
   await cluster.kill(cluster.members);
   await cluster.startMember('m1', {});
   await delay(1000);
@@ -91,7 +87,6 @@ test.serial('who is alone answers nobody, and status says why', async (t) => {
 });
 
 test.serial('a follower that was away for longer than the log reaches back catches up by a snapshot', async (t) => {
-  t.timeout(120_000);
   const plan = join(cluster.dir, 'quorate.yaml');
   const document = parseDocument(await readFile(plan, 'utf8'));
   document.setIn(['cluster', 'settings'], { 'snapshot-count': 100 });

@@ -6,7 +6,6 @@ import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
 test('a member whose data folder was emptied does not outvote a write that it had acknowledged', async (t) => {
-  t.timeout(180_000);
   const cluster = await LocalCluster.start('included', 3);
   t.teardown(() => cluster.stop());
   /** The key's value, or that it is missing; undefined while these members do not answer. */

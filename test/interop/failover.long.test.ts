@@ -9,8 +9,7 @@ import { Writers } from './writers.js';
 
 let cluster: LocalCluster;
 
-test.before('three members come up', async (t) => {
-  t.timeout(120_000);
+test.before('three members come up', async () => {
   cluster = await LocalCluster.start('included', 3);
 });
 
@@ -41,7 +40,6 @@ async function leader(paused?: string): Promise<string> {
 test.serial(
   'a leader that stands still is replaced, and follows when it goes on: nothing is lost or stale',
   async (t) => {
-    t.timeout(120_000);
     const paused = await leader();
     const pid = (await readMemberPid(cluster.dir, paused)) ?? 0;
     const writers = new Writers(cluster, '/app/paused/', 4);
@@ -80,7 +78,6 @@ test.serial(
 test.serial(
   'a watch goes on over a killed leader without a gap or a double, and a lease that is kept alive lives',
   async (t) => {
-    t.timeout(120_000);
     await asEtcd3(cluster, 'app', async (etcd) => {
       const lease = etcd.lease(3);
       await lease.put('/app/leased').value('here');
@@ -125,7 +122,6 @@ test.serial(
 );
 
 test.serial('a leader that is told to end has somebody else lead first', async (t) => {
-  t.timeout(60_000);
   const ended = await leader();
   await cluster.kill([ended], 'SIGTERM');
   const others = cluster.members.filter((name) => name !== ended);

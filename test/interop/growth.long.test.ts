@@ -42,7 +42,6 @@ class Writer {
 judged.serial(
   'a cluster grows from one to five members under load and shrinks again, without its leaders',
   async (t) => {
-    t.timeout(180_000);
     const cluster = new GrowingCluster(t);
     await cluster.found('m1');
     const writer = new Writer(cluster);

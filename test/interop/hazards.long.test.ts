@@ -64,6 +64,5 @@ async function round(t: ExecutionContext, seed: number): Promise<void> {
 }
 
 test('members are killed, stopped and lose their disks under load: nothing that was acknowledged is lost', async (t) => {
-  t.timeout(rounds * 240_000);
   for (let seed = testSeed; seed < testSeed + rounds; seed += 1) await round(t, seed);
 });

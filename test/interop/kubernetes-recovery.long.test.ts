@@ -51,7 +51,6 @@ for (const engine of enginesOr('included'))
   judge('kube-apiserver', 'kubectl', 'etcd').serial(
     `the API server lists and watches the data of a lagging survivor: ${engine}`,
     async (t) => {
-      t.timeout(600_000);
       const { cluster, done } = await prepared(t, { engine, count: 3 });
       await done('up -d');
       const kubectl = await startKubernetes(t, cluster);

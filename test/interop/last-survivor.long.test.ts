@@ -37,7 +37,6 @@ async function startWith(t: ExecutionContext, cluster: TestCluster, name: string
 judge('etcd').test(
   'the last survivor of three becomes a cluster of its own, with keys, leases, users and auth',
   async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t, { count: 3 });
     t.is((await cluster.run(['up', '-d'])).code, 0);
     const kit = (user: string) => (end: string) => readFileSync(cluster.at(`users/${user}/${end}`), 'utf8');

@@ -18,7 +18,6 @@ const { serial } = judge('etcdctl');
 const forced = { ETCD_FORCE_NEW_CLUSTER: 'true' };
 
 async function three(t: ExecutionContext, program?: string): Promise<LocalCluster> {
-  t.timeout(180_000);
   const cluster = await LocalCluster.start('included', 3, program);
   t.teardown(() => cluster.stop());
   return cluster;

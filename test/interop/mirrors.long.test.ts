@@ -17,8 +17,7 @@ let theirs: LocalCluster;
 let ours: LocalCluster;
 
 if (judged.present) {
-  test.before('three members of ours and one of etcd come up', async (t) => {
-    t.timeout(120_000);
+  test.before('three members of ours and one of etcd come up', async () => {
     [theirs, ours] = await Promise.all([LocalCluster.start('etcd', 1), LocalCluster.start('included', 3)]);
   });
   test.after.always('they go down', () => Promise.all([theirs?.stop(), ours?.stop()]));
@@ -45,7 +44,6 @@ for (const [title, direction] of [
   ['from ours to etcd', () => [ours, theirs] as const],
 ] as const) {
   judged.serial(`etcdctl make-mirror copies a prefix ${title}, and what changes while it runs`, async (t) => {
-    t.timeout(120_000);
     const [from, to] = direction();
     const prefix = `/app/${title.replaceAll(' ', '-')}/`;
     const alike = async () => (await content(from, prefix)) === (await content(to, prefix));
@@ -81,7 +79,6 @@ async function checked(command: string): Promise<readonly string[]> {
 }
 
 judged.serial('etcdctl check datascale is content with ours', async (t) => {
-  t.timeout(240_000);
   const [byTheirs = '', byOurs = ''] = await checked(
     'SSL_CERT_FILE="$ETCDCTL_CACERT" etcdctl check datascale --load=s',
   );
@@ -92,7 +89,6 @@ judged.serial('etcdctl check datascale is content with ours', async (t) => {
 if (isLarge) {
   // It judges the disk too, and a minute of it is too long for every run.
   judged.serial('etcdctl check perf comes to its end on ours', async (t) => {
-    t.timeout(300_000);
     const [byTheirs = '', byOurs = ''] = await checked('etcdctl check perf --load=s');
     t.log(byTheirs, byOurs);
     t.regex(byOurs, /^PASS: Throughput/m);

@@ -59,7 +59,6 @@ async function oversized(cluster: LocalCluster): Promise<string> {
 }
 
 test('a well-behaved client is served beside all that behave badly', async (t) => {
-  t.timeout(180_000);
   const cluster = await LocalCluster.start('included', 1);
   t.teardown(() => cluster.stop());
   await beginAll(t, cluster);

@@ -20,7 +20,6 @@ async function withPreset(
   preset: string,
   ...options: readonly string[]
 ) {
-  t.timeout(240_000);
   const cluster = await plannedCluster(t, { engine });
   await done(t, cluster, 'apply');
   await done(t, cluster, 'up', '--detach');

@@ -5,7 +5,6 @@ import { temporaryFolder } from '../support/folders.js';
 import { onLinux } from '../support/required-tools.js';
 
 onLinux.serial('1,000 clients that connect at once cause no election, and connected clients are served', async (t) => {
-  t.timeout(600_000);
   const dir = join(temporaryFolder(t), 'quorate');
   t.teardown(() => down(dir).then(() => {}));
   const cluster = await begin('included', dir, 23_000);

@@ -10,7 +10,6 @@ export const rollingUpgrade = test.macro<[commit: Release, release: string]>({
   title: (_, __, release) =>
     `members of ${release} are replaced one by one under load, and no acknowledged write is lost`,
   async exec(t, commit, release) {
-    t.timeout(300_000);
     const before = await releasedMain(commit);
     const cluster = await LocalCluster.start('included', 3, before);
     t.teardown(() => cluster.stop());

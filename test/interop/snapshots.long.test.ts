@@ -20,8 +20,7 @@ let folder: string;
 const file = (name: string): string => join(folder, name);
 
 if (etcd.present) {
-  test.before('one of each engine comes up', async (t) => {
-    t.timeout(120_000);
+  test.before('one of each engine comes up', async () => {
     folder = await mkdtemp(join(tmpdir(), 'quorate-snapshots-'));
     [ours, theirs] = await Promise.all([LocalCluster.start('included', 3), LocalCluster.start('etcd', 1)]);
   });
@@ -101,7 +100,6 @@ etcd.serial('a folder that is not there and an endpoint that is none are said, e
 etcd.serial(
   'restore fills the data of all members, who come up as a new cluster with everything as it was',
   async (t) => {
-    t.timeout(120_000);
     const before = await kept(ours);
     const { clusterId } = await ours.as('root', async (client) => (await client.range(everything)).header);
     const refused = await ours.quorate('snapshot', 'restore', file('ours.db'));
@@ -120,7 +118,6 @@ etcd.serial(
 );
 
 etcd.serial('what a real etcd had, ours has: from the same command', async (t) => {
-  t.timeout(120_000);
   await fill(theirs, 'theirs');
   const path = file('theirs.db');
   succeeded(t, await theirs.quorate('snapshot', 'save', path));
@@ -130,7 +127,6 @@ etcd.serial('what a real etcd had, ours has: from the same command', async (t) =
 });
 
 etcd.serial('what ours had, a real etcd has: etcdctl restores it into the plan', async (t) => {
-  t.timeout(120_000);
   await fill(ours, 'and back');
   const path = file('back.db');
   succeeded(t, await ours.quorate('snapshot', 'save', path));

@@ -171,7 +171,6 @@ for (const [title, engine, settings] of [
     judge('etcd', 'curl', program).serial(
       `${title}: ${name} ${isServed ? 'connects' : 'fails'} with P-384`,
       async (t) => {
-        t.timeout(180_000);
         const output = await connect(await siteOf(t), t);
         t.is(healthy.test(output), isServed, output);
       },

@@ -10,7 +10,6 @@ const here: Pick<Site, 'onAdminMachine'> = { onAdminMachine: (program, ...args) 
 
 for (const engine of ['included', 'etcd'] as const)
   judge('etcd', 'etcdctl').test(`a rejected client is told from an unavailable member: ${engine}`, async (t) => {
-    t.timeout(180_000);
     const [cluster, other] = [await appliedCluster(t, { engine }), await appliedCluster(t)];
     const app = await credentialsOf({ user: 'app', folder: cluster.at('users/app') });
     const outcome = async (credentials = app, key = '/app/a') =>

@@ -12,7 +12,6 @@ const needs: Readonly<Record<SiteKind, Judge>> = { local: judge('etcd', 'etcdctl
 
 function replay(site: SiteKind, title: string, text: string): void {
   needs[site].serial(`${title}: ${site}`, async (t) => {
-    t.timeout(900_000);
     const sequence = parseSequence(text);
     const subject = ownClusters(site, await currentBuilds());
     const result = await subject.run(sequence);

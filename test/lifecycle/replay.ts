@@ -8,7 +8,6 @@ import type { WrittenSequence } from './written.js';
 
 export function testSequence(needs: Judge, site: SiteKind, { title, text }: WrittenSequence): void {
   needs.serial(title, async (t) => {
-    t.timeout(1_200_000);
     const sequence = parseSequence(text);
     // The previous release has to be built first.
     const builds = sequence.setup.released ? await currentBuilds() : { underTest: main, released: '' };

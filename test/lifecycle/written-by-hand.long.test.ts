@@ -12,6 +12,5 @@ const sequences = {
 
 for (const [title, text] of Object.entries(sequences))
   onServers.serial(title, async (t) => {
-    t.timeout(600_000);
     await expectToPass(t, hostsChangedByHand(t), parseSequence(text));
   });

@@ -44,7 +44,6 @@ export function testLimits(cases: readonly LimitCase[]): void {
 
 async function checkLimit(t: ExecutionContext, limitCase: LimitCase, amount: number): Promise<void> {
   const { cross, refusal, tolerated, log } = limitCase;
-  t.timeout(600_000);
   const scene = await createScene(t, limitCase);
   const bystander = await scene.connect();
   bystander.metadata = (await limitCase.prepare?.(scene)) ?? {};

@@ -23,7 +23,6 @@ const commandsOf = (page: string): string =>
 
 /** @returns the screen @throws if a command fails */
 async function run(t: ExecutionContext, commands: string): Promise<string> {
-  t.timeout(400_000);
   const folder = temporaryFolder(t);
   const [bin, home] = [join(folder, 'bin'), join(folder, 'home')];
   for (const path of [bin, home]) await mkdir(path);

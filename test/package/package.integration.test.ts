@@ -129,7 +129,6 @@ test('packages with native code have the exact versions of the lock file', (t) =
 });
 
 test('the packed package is small, passes publint, and works as a typed library as documented', async (t) => {
-  t.timeout(120_000);
   const folder = await installed(t);
   const home = join(folder, 'node_modules/quorate');
   const files = readdirSync(home, { recursive: true, encoding: 'utf8' });

@@ -1,3 +1,5 @@
+// Needs its own process: SoftHSM reads its configuration only once.
+
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test, { type ImplementationFn } from 'ava';

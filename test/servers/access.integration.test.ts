@@ -4,7 +4,6 @@ import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 onServers.test('deploy revokes what the plan has narrowed, also after a restore; a renewal does not', async (t) => {
-  t.timeout(300_000);
   const booted = withCommandHost(t, await bootServers(t, 1));
   const { dir, quorate, done } = await adminIn(t, booted);
   const [plan, snapshot] = [join(dir, 'quorate.yaml'), join(dir, 'backup.db')];

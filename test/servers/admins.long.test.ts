@@ -12,7 +12,6 @@ import { bootServers, onServers } from './servers.js';
 onServers.test(
   "upkeep survives a colleague's changes, and a removed administrator reads no later backup",
   async (t) => {
-    t.timeout(600_000);
     const booted = withCommandHost(t, await bootServers(t, 1));
     const [host] = booted.servers;
     const createAdmin = async (name: string) => {

@@ -72,7 +72,6 @@ async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<Set
 }
 
 onServers.serial('an etcd that was set up by hand is taken over under load, with its data and settings', async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 3);
   const { servers } = booted;
   const { dir, quorate, done, etcdctl } = await setUpByHand(t, booted);
@@ -96,8 +95,6 @@ onServers.serial('an etcd that was set up by hand is taken over under load, with
 });
 
 onServers.serial('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
-  // A slower machine needs more attempts, and longer ones.
-  t.timeout(900_000);
   const booted = await bootServers(t, 3);
   const { dir, quorate, etcdctl } = await setUpByHand(t, booted);
   const [program, words] = booted.admin(process.execPath, main, 'deploy', '--yes', '--dir', dir);
@@ -120,7 +117,6 @@ onServers.serial('a take-over that is killed at any time goes on when deploy is 
 });
 
 onServers.serial('a take-over during which a host loses power goes on once it is back', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const [, h2] = booted.servers;
   const { quorate, done, etcdctl } = await setUpByHand(t, booted);

@@ -12,7 +12,6 @@ for (const engine of enginesOr('etcd'))
   onServersWith('ansible-playbook').test(
     `the manual's playbook installs and updates a cluster: ${engine}`,
     async (t) => {
-      t.timeout(600_000);
       const booted = await bootServers(t, 3);
       const { dir, done } = await adminOf(t, booted, engine);
       const manual = await readFile(new URL('../../../docs/how-to/automation.md', import.meta.url), 'utf8');

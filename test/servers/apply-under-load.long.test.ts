@@ -35,7 +35,6 @@ for (const engine of enginesOr('included'))
   tools.serial(
     `${engine}: one apply adds two members, a setting and a SAN, narrows a role, and loses no write`,
     async (t) => {
-      t.timeout(900_000);
       const cluster = await Cluster.create(t, 'servers', engine, 2);
       const prefix = 'access.roles[writer].permissions[0].prefix';
       await cluster.edit([set(prefix, '/')]);

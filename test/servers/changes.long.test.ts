@@ -9,7 +9,6 @@ const whatIsLeft =
 
 for (const engine of enginesOr('etcd')) {
   onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 4);
     const [h1, h2, h3, h4] = booted.servers;
     const { dir, quorate, done } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);

@@ -6,7 +6,6 @@ import { bootServers, onServers } from './servers.js';
 import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.js';
 
 onServers.test('on a host that Quorate has not installed, apply does its part and lists the rest', async (t) => {
-  t.timeout(400_000);
   const network = await bootServers(t, 1);
   const [server] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });

@@ -14,7 +14,6 @@ const whatIsLeft =
   'ls -A /opt /usr/local/bin /etc/quorate /var/lib/quorate /var/lib/etcd /etc/systemd/system/quorate* 2>/dev/null || true';
 
 onServers.test('deploy brings a cluster to three servers, and later changes, and takes it away again', async (t) => {
-  t.timeout(300_000);
   const servers = await bootServers(t, 3);
   const { dir, quorate, done } = await adminOf(t, servers, 'included');
   const [h1] = servers.servers;

@@ -12,7 +12,6 @@ import { underLoad } from './under-load.js';
 
 for (const engine of enginesOr('etcd')) {
   onServers.test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const servers = await bootServers(t, 3);
     const { dir, quorate, done } = await adminOf(t, servers, engine);
     await done('deploy', '--yes', ...programOf(engine));
@@ -30,7 +29,6 @@ for (const engine of enginesOr('etcd')) {
   });
 
   onServers.test(`unfit hosts are named before any is changed, and a script needs no ssh: ${engine}`, async (t) => {
-    t.timeout(300_000);
     const servers = await bootServers(t, 3);
     const { dir, quorate } = await adminOf(t, servers, engine);
     const [unit, program] = [serviceName({ engine }), programOf(engine)];
@@ -66,7 +64,6 @@ for (const engine of enginesOr('etcd')) {
 onServers.test(
   'a deploy that is killed at any time goes on when it is typed again, from a folder with any name',
   async (t) => {
-    t.timeout(300_000);
     const booted = await bootServers(t, 3);
     const { dir, quorate } = await adminOf(t, booted, 'included');
     const folder = join(dir, "it's a folder");
@@ -113,7 +110,6 @@ onServers.test(
 );
 
 onServers.test('a member that exits while its host is inspected is not taken for another program', async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 3);
   const { done } = await adminOf(t, booted, 'included');
   await done('deploy', '--yes');

@@ -36,7 +36,6 @@ const memberCases = (name: string) => [
 ];
 
 onServers.serial('every report names a certificate that is due, and its hint renews it: systemd', async (t) => {
-  t.timeout(1_200_000);
   const network = await bootServers(t, 1);
   const [{ address }] = network.servers;
   const { site, done } = await oldSite(
@@ -54,7 +53,6 @@ portal: { host: ${address}, member: m1 }`,
 });
 
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: static pod', async (t) => {
-  t.timeout(1_200_000);
   const network = await bootServers(t, 0);
   await startKubelet(t, network);
   const { site, done } = await oldSite(
@@ -68,7 +66,6 @@ members: [{ name: m1, host: ${nodeAddress} }]`,
 });
 
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: StatefulSet', async (t) => {
-  t.timeout(1_200_000);
   const network = await bootServers(t, 0);
   const node = await startNode(t, network);
   await node.init();

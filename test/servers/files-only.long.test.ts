@@ -76,7 +76,6 @@ const invocationOf = (host: Server, unit: string): Promise<string> =>
 
 for (const engine of engineNames) {
   onServers.serial(`${engine}: the generated README alone installs, changes and repairs a cluster`, async (t) => {
-    t.timeout(1_500_000);
     const { network, hosts, spare, laptop, quorate } = await bootSite(t);
     const [h1, h2, h3] = hosts;
     const untilHealthy = (): Promise<unknown> =>
@@ -203,7 +202,6 @@ for (const engine of engineNames) {
   });
 
   onServers.serial(`${engine}: a member from the tar files of 0.4.0 takes an update from the installer`, async (t) => {
-    t.timeout(900_000);
     const network = await bootServers(t, 1);
     const [host] = network.servers;
     const admin = await adminIn(t, network);
@@ -236,7 +234,6 @@ for (const engine of engineNames) {
   onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').test(
     `${engine}: the generated README installs a static pod`,
     async (t) => {
-      t.timeout(600_000);
       const network = await bootServers(t, 0);
       await startKubelet(t, network);
       const admin = await adminIn(t, network);
@@ -262,7 +259,6 @@ for (const engine of engineNames) {
 }
 
 onServers.test('with filesOnly, deploy logs in, and no other command does afterwards', async (t) => {
-  t.timeout(400_000);
   const network = await bootServers(t, 1);
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd', run: 'systemd, filesOnly: true' });

@@ -9,7 +9,6 @@ import { bootServers, onServers } from './servers.js';
 
 for (const engine of enginesOr('included'))
   onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const booted = withCommandHost(t, await bootServers(t, 3));
     const [, host] = booted.servers;
     const [unit, database] = engine === 'etcd' ? ['etcd', 'member/snap/db'] : ['quorate', 'store/data.mdb'];

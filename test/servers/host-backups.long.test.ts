@@ -10,7 +10,6 @@ for (const engine of enginesOr('etcd'))
   onServers.serial(
     `${engine}: a host's backups are listed, restored by name, and preferred to older ones`,
     async (t) => {
-      t.timeout(900_000);
       const booted = await bootServers(t, 1);
       const [host] = booted.servers;
       const admin = await folderWithPlan(t, booted, { engine });

@@ -12,7 +12,6 @@ for (const engine of enginesOr('etcd'))
   onServers.serial(
     `a revocation reaches the hosts that answer, and upkeep the one that was down: ${engine}`,
     async (t) => {
-      t.timeout(600_000);
       const booted = await bootServers(t, 3);
       const [h1, h2, h3] = booted.servers;
       const admin = await folderWithPlan(t, booted, { engine });

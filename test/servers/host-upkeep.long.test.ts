@@ -7,7 +7,6 @@ import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 onServers.test('a failing upload and a full disk are reported, and cost no backup', async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
   const { dir, quorate, done } = await adminIn(t, booted);
@@ -65,7 +64,6 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
 });
 
 onServers.test("the hosts' upkeep revokes a role at its end date, without DIR or a portal", async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
   const { dir, quorate, done } = await adminIn(t, booted);
@@ -106,7 +104,6 @@ upkeep: { onHosts: true }
 });
 
 onServers.test("the hosts' upkeep saves backups in a sandbox, which a backup command does not get", async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
   const { dir, done } = await adminIn(t, booted);

@@ -25,7 +25,6 @@ for (const engine of enginesOr('etcd')) {
   onServers.test(
     `a connection that is lost in any step is reported, and the next command goes on: ${engine}`,
     async (t) => {
-      t.timeout(600_000);
       const booted = await bootServers(t, 3);
       const bin = temporaryFolder(t);
       await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
@@ -73,7 +72,6 @@ for (const engine of enginesOr('etcd')) {
   );
 
   onServers.test(`a full disk, a wrong clock and another cluster's data stop a deploy: ${engine}`, async (t) => {
-    t.timeout(300_000);
     const booted = await bootServers(t, 3);
     const [h1, h2, h3] = booted.servers;
     const { quorate, done } = await adminOf(t, booted, engine);
@@ -111,7 +109,6 @@ for (const engine of enginesOr('etcd')) {
 }
 
 onServers.test("the etcd that Debian's package starts is replaced, and its data is kept", async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 3);
   const [h1] = booted.servers;
   for (const path of ['/usr/bin/etcd', '/usr/lib/systemd/system/etcd.service'])

@@ -4,7 +4,6 @@ import { bootServers, onServers } from './servers.js';
 import { copyInstaller, copyOf, folderWithPlan } from './site.js';
 
 onServers.test('installers continue from an older or a new folder only on request', async (t) => {
-  t.timeout(300_000);
   const network = withCommandHost(t, await bootServers(t, 1));
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });

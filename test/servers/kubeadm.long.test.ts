@@ -26,7 +26,6 @@ async function checkRestore(t: ExecutionContext, { shell }: KubernetesNode, { di
 }
 
 onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its own folders", async (t) => {
-  t.timeout(900_000);
   const servers = await bootServers(t, 0);
   const node = await startNode(t, servers);
   await node.init();
@@ -90,7 +89,6 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
 
 for (const engine of enginesOr('included'))
   onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
-    t.timeout(1_200_000);
     const servers = await bootServers(t, 3);
     const node = await startNode(t, servers);
     const admin = await adminOf(t, servers, engine);

@@ -23,7 +23,6 @@ for (const engine of enginesOr('etcd')) {
   const unit = serviceName({ engine });
 
   onServers.serial(`${engine}: with the former leader's host off, recover finds a current backup`, async (t) => {
-    t.timeout(900_000);
     const network = withCommandHost(t, await bootServers(t, 3));
     const admin = await folderWithPlan(t, network, { engine });
     await appendFile(join(admin.dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
@@ -52,7 +51,6 @@ for (const engine of enginesOr('etcd')) {
   });
 
   onServers.serial(`${engine}: without SSH, status and recover lead to the backup on a surviving host`, async (t) => {
-    t.timeout(900_000);
     const network = withCommandHost(t, await bootServers(t, 4));
     const [h1, h2, h3, spare] = network.servers;
     const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });

@@ -6,7 +6,6 @@ import { acceptHost } from './wizard-journey.js';
 import { giveKey, installQuorate, openShell, slowMs } from './workstation.js';
 
 onServersWith('tmux').test('NAME=HOST names the member, at the prompt over SSH and for localhost', async (t) => {
-  t.timeout(900_000);
   const booted = await bootServers(t, 2);
   const [server, laptop] = booted.servers;
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [server], '')]);

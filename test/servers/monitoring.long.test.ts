@@ -22,7 +22,6 @@ for (const engine of enginesOr('included'))
   onServersWith('prometheus', 'prometheus-node-exporter').serial(
     `${engine}: without the administrator's machine, a default cluster has no alert and no empty panel`,
     async (t) => {
-      t.timeout(900_000);
       const booted = await bootServers(t, 3);
       const { servers } = booted;
       const [monitor] = servers;

@@ -5,7 +5,6 @@ import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';
 
 onServers.test('a deploy ends when a host gets unreachable, and names it; the next one goes on', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const { quorate, done } = await adminOf(t, booted, 'included');
   const link = (state: 'up' | 'down') => execute(...booted.admin('ip', 'link', 'set', 'vb-h2', state));
@@ -37,7 +36,6 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
 });
 
 onServers.test('a host that is four fifths of the time busy with something else is waited for', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const { dir, done, quorate } = await adminOf(t, booted, 'included');
   const [, h2] = booted.servers;

@@ -180,7 +180,6 @@ for (const engine of enginesOr('etcd')) {
   onServersWith('tcsh', 'strace', 'etcdctl').test(
     `only the newest copy of its own folder changes a host: ${engine}`,
     async (t) => {
-      t.timeout(900_000);
       const network = withCommandHost(t, await bootServers(t, 1));
       const admin = await folderWithPlan(t, network, { engine });
       const site: Site = { t, engine, network, host: network.servers[0], admin };

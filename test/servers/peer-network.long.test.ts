@@ -50,7 +50,6 @@ for (const engine of enginesOr('etcd')) {
   onServersWith('nft').serial(
     `${engine}: a cluster works with its peer port blocked on the client network`,
     async (t) => {
-      t.timeout(900_000);
       const network = withCommandHost(t, await bootServers(t, 4));
       const [h1, h2, h3, h4] = network.servers;
       const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
@@ -83,7 +82,6 @@ for (const engine of enginesOr('etcd')) {
   );
 
   onServersWith('nft').serial(`${engine}: all members move to another network, or the move is refused`, async (t) => {
-    t.timeout(900_000);
     const network = withCommandHost(t, await bootServers(t, 4));
     const [h1, h2, h3, h4] = network.servers;
     const hosts = [h1, h2, h3];
@@ -132,7 +130,6 @@ for (const engine of enginesOr('etcd')) {
 onServersWith('nft').serial(
   'without SSH, members get a peerHost once all hosts have certificates for it',
   async (t) => {
-    t.timeout(900_000);
     const network = withCommandHost(t, await bootServers(t, 3));
     const hosts = network.servers;
     const admin = await folderWithPlan(t, network, { engine: 'etcd' });

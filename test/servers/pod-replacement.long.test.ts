@@ -8,7 +8,6 @@ import { bootServers, onServersWith } from './servers.js';
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'etcdctl');
 
 onKubelet.test('running members of three static pods are replaced five times in a row', async (t) => {
-  t.timeout(1_800_000);
   const network = await bootServers(t, 0);
   const addresses = await startKubelets(t, network, 3);
   const { dir, done } = await adminIn(t, withCommandHost(t, network));

@@ -12,7 +12,6 @@ const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.
 
 for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:3.5']) {
   onKubelet.test(`deploy brings a static pod, which the kubelet runs: ${cluster}`, async (t) => {
-    t.timeout(600_000);
     const servers = await bootServers(t, 0);
     await startKubelet(t, servers);
     const { dir, quorate, done } = await adminIn(t, servers);

@@ -5,7 +5,6 @@ import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 onServers.test('a portal beside a member knows after a restore who was removed, and who joined', async (t) => {
-  t.timeout(450_000);
   const booted = withCommandHost(t, await bootServers(t, 1));
   const [h1] = booted.servers;
   const { dir, quorate, done } = await adminIn(t, booted);

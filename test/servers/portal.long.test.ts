@@ -7,7 +7,6 @@ import { bootServers, onServers } from './servers.js';
 
 for (const engine of enginesOr('included'))
   onServers.serial(`deploy runs the portal beside a member, moves it, and removes it: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const servers = await bootServers(t, 3);
     const { dir, quorate, done } = await adminOf(t, servers, engine);
     const [h1, h2] = servers.servers;
@@ -50,7 +49,6 @@ for (const engine of enginesOr('included'))
 // Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's settings.
 for (const engine of enginesOr('etcd'))
   onServers.serial(`apply uploads the roles of groups to the portal, and no other change: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 1);
     const [h1] = booted.servers;
     const { dir, quorate, done } = await adminIn(t, booted);

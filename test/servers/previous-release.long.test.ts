@@ -55,7 +55,6 @@ async function bootSite(t: ExecutionContext, engine: string) {
 
 for (const engine of enginesOr('included'))
   onServers.serial(`a cluster that 0.1.0 deployed is taken over under load: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate, runTimer } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     const hasPortal = engine === 'included';
@@ -97,7 +96,6 @@ for (const engine of enginesOr('included'))
 
 for (const engine of enginesOr('etcd'))
   onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades under load: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate: ann, runTimer, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     const admins = [];
@@ -165,7 +163,6 @@ for (const engine of enginesOr('etcd'))
 
 for (const engine of enginesOr('included'))
   onServers.serial(`0.3.0 with users upgrades under load: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     await appendFile(
@@ -202,7 +199,6 @@ for (const engine of enginesOr('included'))
 
 for (const engine of engineNames)
   onServers.serial(`0.4.0 with an application and an invited user moves to P-384 under load: ${engine}`, async (t) => {
-    t.timeout(1_200_000);
     const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     const planFile = join(dir, 'quorate.yaml');

@@ -12,7 +12,6 @@ import { bootServers, onServers } from './servers.js';
 const redrawMs = 400;
 
 onServers.test("ssh's questions stay on the screen, also those for a jump host", async (t) => {
-  t.timeout(180_000);
   const booted = await bootServers(t, 1);
   const { dir, done } = await adminIn(t, booted);
   const key = join(booted.sshConfig, '../key');

@@ -13,7 +13,6 @@ for (const engine of enginesOr('etcd')) {
   const deploy = ['deploy', '--yes', ...programOf(engine)];
 
   onServers.serial(`a blocked peer port is found first, and SSH is enough to reach the store: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 3);
     const [h1, h2] = booted.servers;
     const admin = await adminOf(t, booted, engine);
@@ -39,7 +38,6 @@ for (const engine of enginesOr('etcd')) {
   onServersWith('busybox').serial(
     `hosts may have BusyBox, a talkative shell, and sudo with a password: ${engine}`,
     async (t) => {
-      t.timeout(600_000);
       const booted = await bootServers(t, 3);
       const [h1] = booted.servers;
       const admin = await adminOf(t, booted, engine);

@@ -25,7 +25,6 @@ for (const engine of enginesOr('included')) {
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';
 
   onServers.serial(`hosts at new addresses keep their data, in one command: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 3);
     const { servers, sshConfig } = booted;
     const { dir, quorate, done } = await adminOf(t, booted, engine);
@@ -51,7 +50,6 @@ for (const engine of enginesOr('included')) {
   });
 
   onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 3);
     const [, h2] = booted.servers;
     const { quorate, done } = await adminOf(t, booted, engine);
@@ -79,7 +77,6 @@ for (const engine of enginesOr('included')) {
 }
 
 onServers.serial('hosts that return after a restore are reported, and recover stops them', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const [, h2, h3] = booted.servers;
   const { dir, quorate, done } = await adminOf(t, booted, 'etcd');

@@ -43,7 +43,6 @@ for (const engine of enginesOr('etcd'))
     onServers.test(
       `two of three hosts are replaced in one command, and do no harm when they return: ${engine}, ${removed.length} successors removed`,
       async (t) => {
-        t.timeout(600_000);
         const booted = await bootServers(t, 5);
         const [h1, h2, h3, h4, h5] = booted.servers;
         const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
@@ -80,7 +79,6 @@ for (const engine of enginesOr('etcd'))
 
 for (const engine of enginesOr('included'))
   onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 5);
     const [h1, h2, h3, h4] = booted.servers;
     const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
@@ -170,7 +168,6 @@ async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>
 
 for (const engine of enginesOr('etcd'))
   onServersWithS3.test(`hosts back up by themselves, and a key restores all that was lost: ${engine}`, async (t) => {
-    t.timeout(900_000);
     const booted = await bootServers(t, 5);
     const [h1, h2, h3, h4, h5] = booted.servers;
     const [bucket, home] = [await startS3(t, booted), temporaryFolder(t)];

@@ -13,7 +13,6 @@ const crashesAsMember = '[ "$1" = --version ] || { echo "cannot serve" >&2; exit
 
 for (const engine of enginesOr('included')) {
   onServers.test(`a release that fails on a host is not switched to, or is rolled back: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const unit = serviceName({ engine });
     // The order of members does not depend on the engine, and etcd is quicker to upload.
     const network = await (engine === 'etcd' ? bootServers(t, 3) : bootServers(t, 1));

@@ -7,7 +7,6 @@ import { bootServers, onServersWith, type Server } from './servers.js';
 import { giveKey, installQuorate, openShell, slowMs } from './workstation.js';
 
 onServersWith('tmux').test('after the installation of the guide, one confirmation retires a host', async (t) => {
-  t.timeout(900_000);
   const booted = await bootServers(t, 4);
   const [h1, h2, h3, laptop] = booted.servers;
   const hosts = [h1, h2, h3];

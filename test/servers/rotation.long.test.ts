@@ -12,7 +12,6 @@ for (const engine of enginesOr('etcd'))
   onServers.test(
     `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
     async (t) => {
-      t.timeout(900_000);
       const { servers, ...machines } = await bootServers(t, 3);
       const { dir, quorate, done } = await adminOf(t, { servers, ...machines }, engine);
       const copyKit = async (user: string): Promise<KitCopy> => {

@@ -63,7 +63,6 @@ access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /ap
 }
 
 withSchedulers.serial('one pasted line and the code read a key, and set up a kit that renews itself', async (t) => {
-  t.timeout(600_000);
   const { booted, machine, quorate, done } = await portalAndMachine(t);
   await done('kv', 'put', '/app/first', 'value');
   const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout);
@@ -83,7 +82,6 @@ withSchedulers.serial('one pasted line and the code read a key, and set up a kit
 });
 
 withSchedulers.serial("a service's kit renews after a logout and a reboot", async (t) => {
-  t.timeout(1_200_000);
   const { machine, addKit } = await portalAndMachine(t);
   const [shop, chat, wiki, root] = [
     await addKit('shop'),
@@ -144,7 +142,6 @@ withSchedulers.serial("a service's kit renews after a logout and a reboot", asyn
 });
 
 withSchedulers.serial('upkeep counts as installed once systemd has run it', async (t) => {
-  t.timeout(900_000);
   const booted = await bootServers(t, 1);
   const [machine] = booted.servers;
   await Promise.all([installQuorate(booted, machine), denyLinger(machine)]);

@@ -13,7 +13,6 @@ async function editPlan({ dir }: Admin, from: string, to: string): Promise<void>
 
 for (const engine of enginesOr('included'))
   onServers.serial(`two clusters share hosts, and a setting is rolled out under load: ${engine}`, async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 3);
     const [h1] = booted.servers;
     const deploy = ['deploy', '--yes', ...programOf(engine)];

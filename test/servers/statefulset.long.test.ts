@@ -55,7 +55,6 @@ async function withSlowKubectl(folder: string, work: () => Promise<unknown>): Pr
 
 for (const engine of enginesOr('included'))
   onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and follow DIR: ${engine}`, async (t) => {
-    t.timeout(1_200_000);
     const servers = await bootServers(t, 0);
     const node = await startNode(t, servers);
     const { shell } = node;

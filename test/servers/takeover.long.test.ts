@@ -19,7 +19,6 @@ const { serial } = onServersWith('etcdctl', 'openssl', 'curl', 'tmux');
 
 /** Starts the cluster, adopts it, and imports its CA. The CRL is only on the hosts. */
 async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<TakeoverCase, 'count' | 'files'>) {
-  t.timeout(600_000);
   const booted = count === 1 ? await bootServers(t, 1) : await bootServers(t, 3);
   const { servers } = booted;
   const [first] = servers;

@@ -18,7 +18,6 @@ const firstDay = 10 * stepDays;
 
 for (const engine of enginesOr('etcd'))
   onServersWith('faketime').serial(`${engine}: a default cluster works for nine years without DIR`, async (t) => {
-    t.timeout(1_800_000);
     const { servers, admin } = await bootServers(t, 3);
     const home = temporaryFolder(t);
     const unit = serviceName({ engine });

@@ -4,7 +4,6 @@ import { bootServers, onServers } from './servers.js';
 import { installQuorate } from './workstation.js';
 
 onServers.test("etcd starts once doctor's hints about its user's permissions are followed", async (t) => {
-  t.timeout(300_000);
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
   await Promise.all([installQuorate(booted, host), copyFile('/usr/bin/etcd', join(host.disk, 'usr/local/bin/etcd'))]);

@@ -38,7 +38,6 @@ const ofEtcd = (variables: Iterable<[string, string]>) =>
   Object.fromEntries([...variables].filter(([name]) => name.startsWith('ETCD_')));
 
 onServers.test('doctor finds the arguments and variables that systemd passes', async (t) => {
-  t.timeout(120_000);
   const [host] = (await bootServers(t, 1)).servers;
   for (const [path, text] of Object.entries(files))
     await host.run(`printf %s ${quoteShellIfNeeded(text)} | install -D -m 755 /dev/stdin /${path}`);

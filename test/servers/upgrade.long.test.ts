@@ -51,7 +51,6 @@ async function lastRestarts(servers: readonly Server[]): Promise<readonly Restar
 }
 
 onServers.test('Quorate is upgraded under load, and goes back, one member at a time and the leader last', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const { servers, admin } = booted;
   const { dir, quorate } = await adminOf(t, booted, 'included');
@@ -92,7 +91,6 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
 
 /** The etcd in PATH is 3.4. This is the next one. */
 onServersWith('etcd-3.5').test('etcd is upgraded by one minor version under load, and not back', async (t) => {
-  t.timeout(600_000);
   const servers = await bootServers(t, 3);
   const { dir, quorate, done } = await adminOf(t, servers, 'etcd');
   const [older, newer] = [(await findInPath('etcd')) ?? '', (await findInPath('etcd-3.5')) ?? ''];

@@ -9,7 +9,6 @@ import { eventually } from '../support/wait.js';
 import { bootServers, onServers, type Server } from './servers.js';
 
 onServers.test('renewed certificates reach hosts or are reported, and a timer saves backups', async (t) => {
-  t.timeout(180_000);
   const { servers, sshConfig, admin } = await bootServers(t, 1);
   const [server] = servers;
   const { address } = server;

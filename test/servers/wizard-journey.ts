@@ -28,7 +28,6 @@ export async function acceptHost(shell: Shell, host: string, hasPassphrase = tru
 
 /** From `quorate` to a put by an invited colleague: unknown host keys, no root login, and a key with a passphrase. */
 export async function wizardJourney(t: ExecutionContext, engine: EngineName): Promise<void> {
-  t.timeout(600_000);
   const booted = await bootServers(t, 4);
   const [h1, h2, h3, laptop] = booted.servers;
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], keyPassphrase)]);

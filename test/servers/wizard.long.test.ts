@@ -14,7 +14,6 @@ atTerminal.test('the wizard downloads etcd, and leads to a put by an invited col
 );
 
 atTerminal.test('a single server without sshd gets a service through sudo', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 1);
   const [server] = booted.servers;
   await installQuorate(booted, server);
@@ -64,7 +63,6 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
 atTerminal.test(
   'after a mistyped host, a refused login, a missing sudo and a failed download, one answer is corrected',
   async (t) => {
-    t.timeout(600_000);
     const booted = await bootServers(t, 2);
     const [server, laptop] = booted.servers;
     await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [server], '')]);
@@ -110,7 +108,6 @@ atTerminal.test(
 );
 
 atTerminal.test('a server behind NAT gets its private address, and is managed through SSH', async (t) => {
-  t.timeout(600_000);
   const booted = await bootServers(t, 2);
   const [server, laptop] = booted.servers;
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [server], keyPassphrase)]);
@@ -146,7 +143,6 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
 });
 
 onServersWith('dpkg-deb').test('root installs a service from the Debian package, without a terminal', async (t) => {
-  t.timeout(600_000);
   const {
     servers: [server],
     admin,

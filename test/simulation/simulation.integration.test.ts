@@ -31,12 +31,10 @@ async function simulate(seed: number, changing = false, forgetful = false): Prom
 }
 
 const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
-const timeoutMs = Math.max(300_000, seeds.length * 10_000);
 
 test.serial(
   'no acknowledged write is lost, reads are linearizable, and all members reach the same state',
   async (t) => {
-    t.timeout(timeoutMs);
     const sums: Record<string, number> = {};
     for (const seed of process.env.SIMULATION_SEEDS === undefined ? [...seeds, ...regressions] : seeds) {
       const { faults, trace, figures } = await simulate(seed);
@@ -68,7 +66,6 @@ const changingSeeds =
   process.env.SIMULATION_SEEDS === undefined ? [...seeds.slice(0, 8), ...removing, ...beginning, ...waiting] : seeds;
 
 test.serial('the same while members are added, promoted and removed, including the leader', async (t) => {
-  t.timeout(timeoutMs);
   const sums: Record<string, number> = {};
   for (const seed of changingSeeds) {
     const { faults, trace, figures } = await simulate(seed, true);

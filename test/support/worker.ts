@@ -1,19 +1,17 @@
-// AVA loads this into the process of every test file.
+// AVA loads this into every test process.
 
-import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { basename, delimiter, dirname, join } from 'node:path';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import test, { registerCompletionHandler } from 'ava';
 
 /** How long the sockets and child processes of a test file may stay open after its last test. */
 const graceMs = 20_000;
 
 /** A worker exits once nothing is open, so a forgotten socket would keep the suite waiting. */
-function failOnLeftovers(file: string): void {
+function failOnLeftovers(): void {
   registerCompletionHandler(() => {
     setTimeout(() => {
-      process.stderr.write(
-        `still open after the last test of ${basename(file)}: ${process.getActiveResourcesInfo().join(', ')}\n`,
-      );
+      process.stderr.write(`still open after the last test: ${process.getActiveResourcesInfo().join(', ')}\n`);
       process.exit(1);
     }, graceMs).unref();
   });
@@ -26,7 +24,7 @@ function startProgramsWith(node: string): void {
 }
 
 /**
- * Gives this file, with everything that it starts, the same share of the CPU as each other file. Otherwise a file that starts
+ * Gives this process, with everything that it starts, the same share of the CPU as the other tests. Otherwise a test that starts
  * twenty processes at once makes the requests of its neighbours time out.
  */
 function takeEqualCpuShare(parent: string): void {
@@ -40,14 +38,11 @@ const copiesNode =
 
 // biome-ignore lint/style/noDefaultExport: AVA calls it
 export default function setUpWorker(): void {
-  const { file } = test.meta;
+  // The arguments are the files of a batch.
+  const files = [test.meta.file, ...process.argv.slice(2)];
   const node = process.env.QUORATE_INTEROP_NODE;
-  if (node && copiesNode.test(file)) startProgramsWith(node);
+  if (node && files.some((file) => copiesNode.test(`/${file}`))) startProgramsWith(node);
   const group = process.env.QUORATE_TEST_CGROUP;
   if (group) takeEqualCpuShare(group);
-  failOnLeftovers(file);
-  // scripts/durations.mjs reads it.
-  process.on('exit', () =>
-    appendFileSync(new URL('../durations.tsv', import.meta.url), `${file}\t${process.uptime().toFixed(1)}\n`),
-  );
+  failOnLeftovers();
 }

@@ -1,3 +1,5 @@
+// Needs its own process: other modules raise the recursion limit of protobufjs.
+
 import test from 'ava';
 import { decodeCommand, encodeCommand } from '../../../cluster/apply/command.js';
 import { authRevision, index, leaseId, memberId, revision, term } from '../../../cluster/numbers.js';

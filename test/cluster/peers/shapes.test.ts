@@ -1,3 +1,5 @@
+// Needs its own process: it sets flags of V8, and inspects compiled code.
+
 import { setFlagsFromString } from 'node:v8';
 import test from 'ava';
 import { index, memberId, term } from '../../../cluster/numbers.js';

@@ -82,7 +82,6 @@ const kinds: Readonly<Record<string, Damage>> = {
 
 for (const [what, damage] of Object.entries(kinds)) {
   test(`a data file with ${what} is refused with the location, or has the written data`, async (t) => {
-    t.timeout(120_000);
     const { path, states } = await filled(t);
     const whole = await readFile(path);
     const random = seeded(what.length);

@@ -43,7 +43,7 @@ test('a generated sequence can be replayed from its text', (t) => {
   for (const sequence of sample) t.deepEqual(parseSequence(formatSequence(sequence)), sequence);
 });
 
-test('a failing sequence shrinks to the steps that matter', (t) => {
+test('a failing sequence on an adopted cluster shrinks to the steps that matter', (t) => {
   const hasNoBug = (sequence: Sequence): boolean => !/remove.*grant/.test(namesIn(sequence).join(' '));
   const { counterexample } = fc.check(fc.property(random, hasNoBug), { seed: 1 });
   t.deepEqual(counterexample?.map(namesIn), [['adopt', 'remove', 'grant']]);

@@ -6,7 +6,6 @@ import { adoptedClusters } from './run.js';
 export function testWritten(sequences: readonly WrittenSequence[]): void {
   for (const { title, text } of sequences)
     judge('etcd', 'etcdctl', 'curl', 'openssl').serial(title, async (t) => {
-      t.timeout(1_200_000);
       await expectToPass(t, adoptedClusters, adoptedClusters.parse(text));
     });
 }

@@ -9,7 +9,6 @@ import { plannedCluster, rootClient } from '../../support/local-cluster.js';
 import { prepared } from '../../support/prepared-cluster.js';
 
 test('a host revokes a role at its end date, unless that date was lifted', async (t) => {
-  t.timeout(120_000);
   const { cluster, done } = await prepared(t, {});
   await done('up -d');
   const client = rootClient(t, cluster);

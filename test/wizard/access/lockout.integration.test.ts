@@ -20,7 +20,6 @@ async function issue(folder: string, commonName: string, file: string): Promise<
 judge('etcd', 'etcdctl', 'openssl').test(
   'auth is enabled on an adopted cluster only after its clients were listed and that was confirmed',
   async (t) => {
-    t.timeout(180_000);
     const { folder, endpoints, asRoot, etcdctl, stop } = await handMadeEtcd(t, { asks: true });
     const elsewhere = temporaryFolder(t);
     await issue(folder, 'etcd-client', join(folder, 'client'));

@@ -5,7 +5,6 @@ import { appliedCluster, rootClient } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 
 const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine });
   const file = cluster.at('users/app/app.password');
   const give = (password: string) => writeFileSync(file, `${password}\n`);

@@ -10,7 +10,6 @@ const denied = /permission denied/;
 
 for (const engine of engines) {
   judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const edit = (from: string, to: string) => cluster.writePlan((plan) => plan.replace(from, to));
@@ -48,7 +47,6 @@ for (const engine of engines) {
   });
 
   judges.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];

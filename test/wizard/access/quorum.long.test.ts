@@ -18,7 +18,6 @@ ${Array.from({ length: many }, (_, n) => `    - { name: u${n}, roles: [r${n}]${n
 
 /** It is killed while access is applied, and then two of three members are lost. */
 const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { count: 3, engine });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const file = cluster.at('access.yaml');

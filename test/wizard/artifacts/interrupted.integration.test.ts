@@ -31,7 +31,6 @@ async function runUntil(dir: string, step = 0): Promise<Run> {
 }
 
 judge('openssl').test('apply resumes after each of many kills, completes DIR, and replaces no key', async (t) => {
-  t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   let keys = new Map<string, string>();
   let run: Run = { code: null, said: '' };

@@ -26,7 +26,6 @@ import {
 } from './expiry-cases.js';
 
 judge('openssl').serial('every report names a certificate that is due, and its hint renews it', async (t) => {
-  t.timeout(300_000);
   const { dir, writePlan } = await plannedCluster(t);
   writePlan((text) => text + shortCa);
   await applyLongAgo(dir);
@@ -38,7 +37,6 @@ judge('openssl').serial('every report names a certificate that is due, and its h
 judge('openssl').serial(
   'the certificates of the portal and the API server are reported and renewed likewise',
   async (t) => {
-    t.timeout(300_000);
     const { dir, at, writePlan } = await plannedCluster(t);
     const port = await freePort();
     writePlan((text) => `${text}portal: { host: localhost, port: ${port} }\n`);
@@ -125,7 +123,6 @@ test.serial('a server that does not respond is unknown, which changes no exit co
 judge('openssl', 'curl').serial(
   "a device that has stopped renewing is reported, although its user's other one renews",
   async (t) => {
-    t.timeout(300_000);
     const portal = await runningPortal(t);
     const { run } = siteAt(portal.cluster.dir);
     const stopped = await joined(t, portal, 'ann');

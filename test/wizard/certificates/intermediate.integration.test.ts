@@ -9,7 +9,6 @@ for (const engine of ['included', 'etcd'] as const) {
   judge('etcd', 'etcdctl').serial(
     `members of the engine ${engine} run with an intermediate under a root whose key is elsewhere`,
     async (t) => {
-      t.timeout(120_000);
       const cluster = await plannedCluster(t, { engine, count: 3 });
       cluster.writePlan((text) => `${text}pki: { authority: intermediate }\n`);
       const applied = await cluster.run(['apply'], words);

@@ -10,7 +10,6 @@ import { joined } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
 
 test('among thousands of devices, status names only those that have stopped renewing', async (t) => {
-  t.timeout(900_000);
   const portal = await runningPortal(t);
   const { cluster } = portal;
   await joined(t, portal, 'ann');

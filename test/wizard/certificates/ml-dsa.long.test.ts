@@ -64,14 +64,12 @@ async function checkCluster(t: ExecutionContext, cluster: TestCluster, keyType: 
 
 for (const keyType of mlDsaKeyTypes)
   tools.serial(`three members with ${keyType} serve OpenSSL and Go, and reject a revoked user`, async (t) => {
-    t.timeout(600_000);
     const cluster = await appliedCluster(t, { count: 3, keyType });
     await done(t, cluster, 'up', '--detach');
     await checkCluster(t, cluster, keyType);
   });
 
 tools.serial('a running cluster rotates from P-384 to ML-DSA', async (t) => {
-  t.timeout(600_000);
   const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p384' });
   await done(t, cluster, 'up', '--detach');
   const old = copyOut(cluster, 'users/app');

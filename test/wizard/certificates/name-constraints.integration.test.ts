@@ -9,7 +9,6 @@ for (const engine of ['included', 'etcd'] as const) {
   judge('etcd', 'etcdctl', 'openssl').serial(
     `members of ${engine} run under a name-constrained CA, and reject certificates for other names`,
     async (t) => {
-      t.timeout(120_000);
       const cluster = await plannedCluster(t, { engine, count: 2 });
       cluster.writePlan((text) => `${text}pki: { nameConstraints: [store.example] }\n`);
       const applied = await cluster.run(['apply']);

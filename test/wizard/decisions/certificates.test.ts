@@ -1,3 +1,5 @@
+// Needs its own process: it has a top-level await.
+
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

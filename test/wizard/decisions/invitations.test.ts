@@ -1,3 +1,5 @@
+// Needs its own process: it has a top-level await.
+
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
 import { pendingInvitations } from '../../../wizard/access/records/administration.js';

@@ -38,7 +38,6 @@ function foreignOptions(cluster: TestCluster, user = 'root'): string[] {
 }
 
 async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promise<void> {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);

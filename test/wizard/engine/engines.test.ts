@@ -103,7 +103,6 @@ async function localPlan(): Promise<Plan> {
 judge('etcd', 'etcdctl').test(
   "etcd and etcdctl work with the generated settings, and the peer port rejects a user's certificate",
   async (t) => {
-    t.timeout(120_000);
     const plan = await localPlan();
     const dir = await applied(t, plan);
     for (const { name } of plan.members) {

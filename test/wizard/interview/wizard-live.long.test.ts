@@ -21,7 +21,6 @@ async function open(pane: Pane, path: string, then: RegExp): Promise<void> {
 }
 
 terminal.test("the menu's tasks work on a running local cluster, from status to restoring a snapshot", async (t) => {
-  t.timeout(240_000);
   const cluster = await plannedCluster(t, { count: 3 });
   const { dir } = cluster;
   t.is((await cluster.run(['apply'])).code, 0);

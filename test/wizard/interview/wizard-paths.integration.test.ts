@@ -18,7 +18,6 @@ const unreachable = 'me@127.0.0.1:9';
 const withSsh = judge('tmux', 'ssh');
 
 withSsh.test('servers can be pasted in lines, corrected after a failed login, and left for later', async (t) => {
-  t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   const pane = openPane(t, command(dir));
   const { take, end } = film(t, pane, 'systemd', dir);
@@ -70,7 +69,6 @@ judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks ag
 });
 
 judge('tmux', 'openssl').test("the wizard writes only files, under the company's CA", async (t) => {
-  t.timeout(120_000);
   const folder = temporaryFolder(t);
   const dir = join(folder, 'quorate');
   const openssl = (line: string): string =>
@@ -132,7 +130,6 @@ judge('ssh', 'etcd').test('init with bad hosts or answers writes nothing', async
 });
 
 terminal.test('a StatefulSet, line by line: 3 is three members, and nothing on the screen is redrawn', async (t) => {
-  t.timeout(120_000);
   const dir = join(temporaryFolder(t), 'quorate');
   const pane = openPane(t, `${command(dir)} --plain`, { rows: 120 });
   const { take, end } = film(t, pane, 'statefulset-plain', dir);
@@ -203,7 +200,6 @@ terminal.test('in a menu of names that begin with digits, a digit is part of a n
 });
 
 terminal.test('on an existing cluster each task leads to a command, and back', async (t) => {
-  t.timeout(120_000);
   const dir = await madeCluster(t, ['ann']);
   const pane = openPane(t, `clear; ${command(dir)}`);
   const { take, end } = film(t, pane, 'day-two', dir);

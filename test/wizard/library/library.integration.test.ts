@@ -11,7 +11,6 @@ const library = new URL('../../../bundle/index.js', import.meta.url);
 
 for (const engine of ['included', 'etcd'] as const)
   judge('etcd', 'etcdctl').test(`a program starts and changes a cluster, and prints nothing (${engine})`, async (t) => {
-    t.timeout(120_000);
     const folder = await plannedCluster(t, { engine });
     const { dir } = folder;
     const etcdctl = etcdctlFor(asUser(folder, 'root'));
@@ -55,7 +54,6 @@ test('a missing or invalid plan is an error with a code, and nothing is written'
 });
 
 test('an aborted apply is cancelled, and the next one completes with the same encrypted CA', async (t) => {
-  t.timeout(120_000);
   const folder = await plannedCluster(t);
   const cluster = await openCluster({ dir: folder.dir, caPassphrase: 'correct horse battery' });
   const abort = new AbortController();

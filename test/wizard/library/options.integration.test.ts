@@ -93,7 +93,6 @@ test('a CA names a wrong option, and then neither creates nor issues anything', 
 });
 
 test('a cluster names a wrong option without changing anything, and addUser applies until', async (t) => {
-  t.timeout(120_000);
   const folder = await plannedCluster(t);
   const warnings: string[] = [];
   const cluster = await library.openCluster({ dir: folder.dir, onWarning: (text) => warnings.push(text) });

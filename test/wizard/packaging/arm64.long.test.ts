@@ -14,7 +14,6 @@ import { until } from '../../support/wait.js';
 // Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
 
 judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
-  t.timeout(600_000);
   const folder = temporaryFolder(t);
   const archive = join(folder, 'quorate.tar.gz');
   await executeOnline([process.execPath, main, 'program', archive, '--arch', 'arm64'], folder, {

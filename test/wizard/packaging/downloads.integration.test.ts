@@ -36,7 +36,6 @@ test.serial('a downloaded Node.js is verified, and then kept for runs without a 
 });
 
 judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs members on this machine', async (t) => {
-  t.timeout(120_000);
   const folder = temporaryFolder(t);
   writeEtcdMirror(folder, defaultEtcdVersion);
   const tunnels: (string | undefined)[] = [];

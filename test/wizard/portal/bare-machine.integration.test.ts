@@ -48,7 +48,6 @@ async function expectOneWorkingHint(t: ExecutionContext, screen: string, path: s
 const { serial } = judge('etcdctl', 'tmux', 'curl', 'openssl');
 
 serial('without etcdctl and cron, the pasted line saves a kit, and claims no test and no renewal', async (t) => {
-  t.timeout(120_000);
   const { terminal, code } = await (await sharedPortal(t)).invite('ann');
   const path = pathWithout(t, ['etcdctl', ...schedulers]);
   const { screen, folder } = await joinAtTerminal(t, terminal, code, path);
@@ -59,7 +58,6 @@ serial('without etcdctl and cron, the pasted line saves a kit, and claims no tes
 });
 
 serial('the pasted line warns if its test of the kit fails', async (t) => {
-  t.timeout(120_000);
   const { terminal, code } = await (await sharedPortal(t)).invite('bob');
   const path = pathWithout(t, ['etcdctl', ...schedulers]);
   const impatient = '#!/bin/sh\nexec /usr/bin/etcdctl --command-timeout=1ns "$@"\n';
@@ -71,7 +69,6 @@ serial('the pasted line warns if its test of the kit fails', async (t) => {
 });
 
 serial('without cron, join gives one piece of advice, which works', async (t) => {
-  t.timeout(120_000);
   const { link, code } = await (await sharedPortal(t)).invite('cy');
   const path = pathWithout(t, schedulers);
   const line = `'${process.execPath}' '${main}' join '${link}'`;

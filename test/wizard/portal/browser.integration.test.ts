@@ -107,7 +107,6 @@ for (const [way, install] of Object.entries(ways))
   judge('chromium', 'unzip', 'etcdctl', 'tmux', 'curl', 'openssl', 'script').serial(
     `${way}: one person joins two clusters and replaces one kit, and each kit reaches its own cluster`,
     async (t) => {
-      t.timeout(240_000);
       const portals = await twoPortals(t);
       const name = `kim-${way}`;
       const home = join(portals.first.home, `${way}'s R&D`);
@@ -137,7 +136,6 @@ for (const [way, install] of Object.entries(ways))
 judge('chromium', 'pwsh', 'etcdctl').serial(
   'the lines for PowerShell install a kit that works from any folder',
   async (t) => {
-    t.timeout(240_000);
     const { second: portal } = await twoPortals(t);
     const page = await enter(await browserWindow(t), await portal.invite('win'));
     const folder = pageKitFolder(portal, await download(page, portal));

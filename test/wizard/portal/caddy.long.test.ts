@@ -29,7 +29,6 @@ const shortLived = `{
 judge('caddy', 'curl', 'openssl', 'etcdctl').test(
   "with the manual's Caddyfile, a user joins without a pin, and the kit outlasts the proxy's certificate",
   async (t) => {
-    t.timeout(240_000);
     const site = `localhost:${await freePort()}`;
     const portal = await runningPortal(t, { prepare: () => ({ url: `https://${site}/` }) });
     const [, recipe = ''] = /```caddyfile\n(.*?)```/s.exec(readFileSync(manualPath('how-to/portal'), 'utf8')) ?? [];

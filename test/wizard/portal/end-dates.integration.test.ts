@@ -6,7 +6,6 @@ import { portalHere } from './here.js';
 import { done, fails, joinWith, jsonOf, renews, writes } from './kits.js';
 
 judge('etcdctl', 'curl', 'openssl').test('an end date from a spreadsheet outlasts further invitations', async (t) => {
-  t.timeout(120_000);
   const here = await portalHere(t);
   const { cluster, home } = here;
   const file = join(home, 'people.csv');

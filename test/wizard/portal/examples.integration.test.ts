@@ -18,7 +18,6 @@ const roles = {
 };
 
 judge('etcdctl').test('the commands that up, join and kits suggest succeed, and overwrite no key', async (t) => {
-  t.timeout(180_000);
   const { cluster, home } = await portalHere(t);
   const names = Object.keys(roles);
   const access = {

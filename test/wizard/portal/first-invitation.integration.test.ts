@@ -14,7 +14,6 @@ import { done } from './kits.js';
 judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
   'an invitation starts the portal, which is monitored, and stops with the members',
   async (t) => {
-    t.timeout(180_000);
     const cluster = await appliedCluster(t, { count: 1 });
     t.teardown(() => cluster.run(['down']));
     const [port, prometheusPort] = await freePorts(2);

@@ -16,7 +16,6 @@ for (const engine of ['included', 'etcd'] as const)
   judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: a job gets a certificate for minutes, with a token that is meant for it`,
     async (t) => {
-      t.timeout(180_000);
       const { issuer, caFile, claims, sign } = await tokenIssuer(t);
       const here = await portalHere(t, {}, { engine });
       const { cluster, home, events, portal } = here;

@@ -10,7 +10,6 @@ import { done, isRejected, joined, jsonOf, renews, writes } from './kits.js';
 judge('etcdctl', 'curl', 'openssl', 'git').test(
   'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',
   async (t) => {
-    t.timeout(180_000);
     const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
     const { cluster, home } = here;
     const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];

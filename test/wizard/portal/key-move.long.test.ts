@@ -29,7 +29,6 @@ for (const [from, to, curve] of [
   ['ecdsa-p384', 'ecdsa-p256', 'prime256v1'],
 ] as const)
   tools.serial(`every client moves its kit to ${to}, and completes a move that was interrupted`, async (t) => {
-    t.timeout(400_000);
     const here = await portalHere(t, {}, { keyType: from });
     const kits = [];
     for (const [name, renew] of Object.entries(clients)) kits.push({ kit: await joined(t, here, name), renew });
@@ -62,7 +61,6 @@ for (const [from, to, curve] of [
 
 for (const engine of enginesOr('etcd'))
   tools.serial(`${engine}: users of single sign-on and revoked devices outlast a move`, async (t) => {
-    t.timeout(400_000);
     const { directory, signIn } = await runningProvider(t, false);
     const portal = await runningPortal(t, { engine, signIn, keyType: 'ecdsa-p256' });
     const { cluster } = portal;
@@ -84,7 +82,6 @@ for (const engine of enginesOr('etcd'))
   });
 
 tools.serial('after a cancelled move, kits renew as before', async (t) => {
-  t.timeout(400_000);
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
   const ann = await joined(t, here, 'ann');
   await beginMove(t, here.cluster);
@@ -94,7 +91,6 @@ tools.serial('after a cancelled move, kits renew as before', async (t) => {
 });
 
 tools.serial('a new key is refused unless the kit has signed it, has to move, and it has the right type', async (t) => {
-  t.timeout(400_000);
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
   const ann = await joined(t, here, 'ann');
   const post = (path: string, body = {}) =>
@@ -119,7 +115,6 @@ tools.serial('a new key is refused unless the kit has signed it, has to move, an
 });
 
 tools.serial('kits and portals of 0.4.0 work with this release, and such a portal prevents a move', async (t) => {
-  t.timeout(400_000);
   const program = await releasedMain('0.4.0');
   const portal = await runningPortal(t, { program });
   const { cluster, home } = portal;

@@ -20,7 +20,6 @@ const clients = {
 
 for (const [client, renew] of Object.entries(clients))
   asRoot(...tools).serial(`the owner of a kit can renew it after root has run ${client}`, async (t) => {
-    t.timeout(120_000);
     const kit = { name: 'ann', folder: temporaryFolder(t) };
     const at = (file: string): string => join(kit.folder, file);
     const { folder: source } = await joined(t, await portalHere(t), 'ann');
@@ -47,7 +46,6 @@ for (const [client, renew] of Object.entries(clients))
   });
 
 judge(...tools).serial('user renew --watch retries a failed reload command, and keeps running', async (t) => {
-  t.timeout(120_000);
   const kit = await joined(t, await portalHere(t), 'ann');
   const has = (file: string): boolean => existsSync(join(kit.folder, file));
   const watch = (reload: string) => {

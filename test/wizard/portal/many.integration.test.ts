@@ -15,7 +15,6 @@ const code = 'ABCD-EFGH';
 const codeHash = hashCode(code);
 
 test('100 people join, several at a time', async (t) => {
-  t.timeout(180_000);
   const portal = await runningPortal(t);
   const client = rootClient(t, portal.cluster);
   const records = await recordsOf(t, portal.cluster);

@@ -8,7 +8,6 @@ import { runningProvider } from './provider.js';
 judge('etcdctl', 'curl', 'openssl').test(
   'a name that SSO or a request owns is not given to a second user',
   async (t) => {
-    t.timeout(180_000);
     const { directory, signIn } = await runningProvider(t, false);
     const portal = await runningPortal(t, { signIn, prepare: () => ({ requests: { roles: ['writer'] } }) });
     const { cluster, home, url } = portal;

@@ -20,7 +20,6 @@ for (const engine of enginesOr('etcd')) {
   const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   serial(`${engine}: a restore brings no removed user back, and loses no user who joined later`, async (t) => {
-    t.timeout(300_000);
     const portal = await runningPortal(t, { engine });
     const { cluster } = portal;
     const dan = await joined(t, portal, 'dan', 'root');
@@ -52,7 +51,6 @@ for (const engine of enginesOr('etcd')) {
   });
 
   serial(`${engine}: a user whose line is deleted is revoked, by apply and by prune`, async (t) => {
-    t.timeout(300_000);
     const portal = await runningPortal(t, { engine });
     const { cluster } = portal;
     const [rob, sue, tom] = [
@@ -75,7 +73,6 @@ for (const engine of enginesOr('etcd')) {
 }
 
 judge('curl').serial('the portal refuses a removed user after the store and DIR were both rolled back', async (t) => {
-  t.timeout(300_000);
   const portal = await runningPortal(t);
   const { cluster, home } = portal;
   const dan = await joined(t, portal, 'dan', 'root');

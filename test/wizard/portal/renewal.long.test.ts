@@ -33,7 +33,6 @@ for (const engine of enginesOr('etcd')) {
   const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {
-    t.timeout(300_000);
     const portal = await runningPortal(t, { engine });
     const { cluster } = portal;
     const [ann, bob, old, late] = [
@@ -69,7 +68,6 @@ for (const engine of enginesOr('etcd')) {
 }
 
 judge('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
-  t.timeout(300_000);
   const portal = await runningPortal(t);
   const [ann, bob] = [await joined(t, portal, 'ann'), await joined(t, portal, 'bob')];
   useOldScript(bob, portal.url);
@@ -106,7 +104,6 @@ judge('curl', 'ss').serial('the portal listens where the plan says, and reports 
 });
 
 judge('etcdctl', 'curl').serial('portals, records and kits of the previous release work with this one', async (t) => {
-  t.timeout(300_000);
   const released = await releasedMain('0.1.0');
   const portal = await runningPortal(t);
   const { cluster } = portal;

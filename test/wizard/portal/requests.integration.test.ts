@@ -54,7 +54,6 @@ for (const [engine, slash] of [
   judge('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine === 'etcd' ? ['etcd'] : [])).serial(
     `${engine}: from a request to the first put in a browser, behind nginx under a path`,
     async (t) => {
-      t.timeout(240_000);
       const here = await portalHere(t, {}, { engine });
       const { cluster } = here;
       const { url } = await behindNginx(t, here.url + slash);
@@ -135,7 +134,6 @@ const newKey = (): string =>
   generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' }).toString();
 
 test.serial('requests are opt-in, limited, and give only what was offered and approved', async (t) => {
-  t.timeout(180_000);
   const here = await portalHere(t);
   const { cluster, url, events, portal, clock } = here;
   const post = async (path: string, body: object) => {

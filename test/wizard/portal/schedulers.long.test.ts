@@ -19,7 +19,6 @@ if sys.argv[1] == 'load':
 };
 
 judge('python3', 'curl', 'openssl').serial('a launchd agent is reported only after it has renewed', async (t) => {
-  t.timeout(300_000);
   const here = await portalHere(t);
   const { home } = here;
   const { folder } = await joined(t, here, 'ann');
@@ -52,7 +51,6 @@ function Start-Sleep {}
 `;
 
 judge('pwsh', 'curl').serial('a scheduled task is reported only after it has renewed', async (t) => {
-  t.timeout(300_000);
   const { folder } = await joined(t, await portalHere(t), 'ann');
   writeFileSync(join(folder, 'imitation.ps1'), taskCommands);
   const install = (DENIED: string) => shell(`cd ${folder} && pwsh -NoProfile -File imitation.ps1`, { DENIED });

@@ -30,7 +30,6 @@ function copyOf(kit: Kit, name: string): Kit {
 }
 
 judge(...tools).test('a renewal works once, only with the key, and for a while after expiry', async (t) => {
-  t.timeout(180_000);
   const here = await portalHere(t);
   const { cluster, clock, events, url } = here;
   const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
@@ -92,7 +91,6 @@ judge(...tools).test('a renewal works once, only with the key, and for a while a
 judge(...tools, 'pwsh').test(
   'every client renews, and none accepts a response that its portal has not signed',
   async (t) => {
-    t.timeout(180_000);
     const here = await portalHere(t, {}, { keyType: defaultKeyType });
     const ann = await joined(t, here, 'ann');
     const clients = [
@@ -157,7 +155,6 @@ for (const engine of enginesOr('etcd'))
   judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: devices, links and grants end one by one, also after a restore`,
     async (t) => {
-      t.timeout(240_000);
       const here = await portalHere(t, { graceDays: 30 }, { engine });
       const { cluster, home } = here;
       const [laptop, desktop, tablet] = [
@@ -224,7 +221,6 @@ for (const engine of enginesOr('etcd'))
 judge(...tools).test(
   'kits outlast a new certificate of the portal; those of the previous release after one line',
   async (t) => {
-    t.timeout(240_000);
     const portal = await runningPortal(t);
     const { cluster } = portal;
     await portal.restart(await releasedMain('0.1.0'));

@@ -20,7 +20,6 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries())
     judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
       `${engine}: users of ${release} keep their access and their history`,
       async (t) => {
-        t.timeout(600_000);
         const released = await releasedMain(release);
         const { directory, signIn } = await runningProvider(t, false);
         const portal = await runningPortal(t, {
@@ -125,7 +124,6 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries())
 judge('etcdctl', 'curl', 'openssl', 'script').serial(
   'kits and portals of 0.3.0 and of this build work together',
   async (t) => {
-    t.timeout(600_000);
     const released = await releasedMain('0.3.0');
     const portal = await runningPortal(t, { program: released, prepare: () => ({ requests: { roles: ['root'] } }) });
     const { home, cluster, url } = portal;

@@ -19,7 +19,6 @@ const days = 370;
 judge('faketime', 'curl', 'openssl', 'etcdctl').test(
   'a user who joined once still connects after a year of changes',
   async (t) => {
-    t.timeout(1_800_000);
     const cluster = await plannedCluster(t, { count: 3 });
     const home = cluster.at('../home');
     mkdirSync(home);

@@ -18,7 +18,6 @@ import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 
 test('users that are added at the same time are all there, and none of their kits is set aside', async (t) => {
-  t.timeout(90_000);
   const cluster = await appliedCluster(t);
   const names = ['ann', 'bob', 'eve'];
   const runs = await Promise.all(names.map((name) => cluster.run(['user', 'add', name, '--role', 'writer'])));

@@ -166,7 +166,6 @@ judges.serial("kubeadm's certificates are renewed in its folder, with their keys
 });
 
 judges.serial("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
-  t.timeout(300_000);
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
   await run(adopt);
   const age = async (file: string) => ageWithOpenssl(join(pki, `${file}.crt`), join(pki, 'ca'));
@@ -188,7 +187,6 @@ judges.serial("each of kubeadm's certificates is reported and renewed when it al
 });
 
 judges.serial('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
-  t.timeout(120_000);
   const [{ dir, run, done, adopt, joinSecondMember }, other] = await Promise.all([
     startMember(t, false),
     startMember(t, false),
@@ -223,7 +221,6 @@ judges.serial('a restore is refused while the cluster has members that joined af
 });
 
 judges.serial('DIR is compared with the CA and the cluster ID of the members', async (t) => {
-  t.timeout(120_000);
   const { pki, dir, run, done, adopt, startEtcd } = await startMember(t, false);
   await done('cert issue client job');
   t.regex((await run(adopt)).stderr, /--cacert is a different CA than /);

@@ -8,7 +8,6 @@ import { choose, openPane } from '../../../support/tmux.js';
 judge('tmux', 'etcdctl').test(
   'at a terminal, apply lists the changes, and makes all, only the files, or none',
   async (t) => {
-    t.timeout(180_000);
     const cluster = await plannedCluster(t);
     const etcdctl = etcdctlFor(asUser(cluster, 'root'));
     const unconfirmed = await cluster.run(['apply', '--live']);

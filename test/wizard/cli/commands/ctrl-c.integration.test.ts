@@ -7,7 +7,6 @@ import { freePorts } from '../../../support/ports.js';
 import { eventually } from '../../../support/wait.js';
 
 test('commands exit with 130 on Ctrl-C, and finish when repeated', async (t) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const ports = await freePorts(2);
@@ -49,7 +48,6 @@ test('commands exit with 130 on Ctrl-C, and finish when repeated', async (t) => 
 });
 
 test('member add does not start a second process for a member that is still starting', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const words = ['member', 'add', 'm2', `127.0.0.1:${(await freePorts(2)).join(',')}`];

@@ -28,7 +28,6 @@ const readers: readonly (readonly string[])[] = [
 const endsMs = 60_000;
 
 test('a pipe and a device are refused wherever a file is named', async (t) => {
-  t.timeout(300_000);
   const folder = temporaryFolder(t);
   const pipe = join(folder, 'pipe');
   execFileSync('mkfifo', [pipe]);

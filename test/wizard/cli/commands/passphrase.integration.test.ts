@@ -119,7 +119,6 @@ test('invalid file descriptors and passphrases are usage errors with a reason', 
 terminal.test(
   'the passphrase prompt has no echo, asks twice for a new key, and retries after a wrong entry',
   async (t) => {
-    t.timeout(120_000);
     const folder = temporaryFolder(t);
     const dir = join(folder, 'quorate');
     writeFileSync(join(folder, 'answers.yaml'), answers);
@@ -157,7 +156,6 @@ terminal.test(
 );
 
 terminal.test('the passphrase prompt fails after three wrong entries, and is cancelled by Ctrl-C', async (t) => {
-  t.timeout(120_000);
   const dir = await made(t, 'correct horse');
   const command = `'${process.execPath}' '${main}' --dir '${dir}' cert issue client ci`;
   const pane = openPane(t, `${command}; ${command}`);

@@ -63,7 +63,6 @@ const servers: readonly (readonly [does: string, server: () => Server])[] = [
 
 for (const [does, server] of servers) {
   test(`no command hangs if a server ${does}`, async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t);
     const listening = server().listen(cluster.members[0]?.clientPort, '127.0.0.1');
     t.teardown(() => listening.close());

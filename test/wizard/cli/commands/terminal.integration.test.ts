@@ -31,7 +31,6 @@ function clusterFolder(t: ExecutionContext): string {
 judge('tmux', 'etcdctl').test(
   'pressing Enter three times starts a local three-member cluster that accepts a put',
   async (t) => {
-    t.timeout(120_000);
     const dir = clusterFolder(t);
     const pane = openPane(t, `clear; ${command(dir)}`);
     const { take, end } = film(t, pane, 'try-it-here', dir, withoutChances);
@@ -57,7 +56,6 @@ judge('tmux', 'etcdctl').test(
 terminal.test(
   'a wrong answer is refused with the reason, and any answer can be changed before it counts',
   async (t) => {
-    t.timeout(120_000);
     const server = createServer().listen(0, '127.0.0.1');
     t.teardown(() => server.close());
     await new Promise((resolve) => server.once('listening', resolve));

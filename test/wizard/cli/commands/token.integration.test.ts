@@ -1,3 +1,5 @@
+// Needs its own process: SoftHSM reads its configuration only once.
+
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImplementationFn } from 'ava';
@@ -56,7 +58,6 @@ judged('apply makes the key on the token, signs with it, and writes its PIN nowh
 judged(
   "the token's PIN is prompted for without echo, and not again once it is correct",
   async (t) => {
-    t.timeout(120_000);
     const token = makeToken();
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, 'answers.yaml'), planFor(token.uri('ca')));

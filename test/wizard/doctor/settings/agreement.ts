@@ -18,7 +18,6 @@ export const withEtcd = judge('etcd', 'openssl', 'unshare', 'ip');
 
 /** Compares the verdicts of `doctor` with what the etcd in PATH does. */
 export async function compareWithEtcd(t: ExecutionContext, count: number, seed: number): Promise<void> {
-  t.timeout(900_000);
   const { make, path } = await workshop(t);
   make('m', { issuer: make('ca', { extensions: authority }) });
   const installed = await installedEtcdVersion();

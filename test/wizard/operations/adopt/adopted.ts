@@ -12,7 +12,6 @@ export const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 
 /** A hand-made etcd and a DIR for it. `run` returns stdout and stderr, and fails the test for another exit code. */
 export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {
-  t.timeout(240_000);
   const cluster = await startHandMade(t, setup);
   const home = temporaryFolder(t);
   const dir = join(home, 'dir');

@@ -76,7 +76,6 @@ function killedAfter(client: EtcdClient, changes: number): EtcdClient {
 class Killed extends Error {}
 
 judge('etcd').test('bootstrap resumes after an interruption at any step, and enables auth last', async (t) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');

@@ -6,7 +6,6 @@ import { plannedCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
 
 test('edits that are not applied yet are described once, and not as faults', async (t) => {
-  t.timeout(180_000);
   const cluster = await plannedCluster(t);
   const print = async (...words: string[]): Promise<string> => {
     const { stdout, stderr } = await cluster.run(words);

@@ -17,7 +17,6 @@ const asRoot = (cluster: TestCluster, ...words: string[]): Promise<string> =>
   etcdctlFor(asUser(cluster, 'root'))(...words);
 
 withEtcdctl.test('apply takes a permission away even while a member is unavailable', async (t) => {
-  t.timeout(120_000);
   const cluster = await plannedCluster(t, { count: 3 });
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   const pid = cluster.pid('m3') ?? Number.NaN;
@@ -33,7 +32,6 @@ withEtcdctl.test('apply takes a permission away even while a member is unavailab
 });
 
 withEtcdctl.test('apply fails if the cluster differs again when it is compared at the end', async (t) => {
-  t.timeout(120_000);
   const cluster = await plannedCluster(t);
   const kit = (name: string): string => cluster.at(`users/root/${name}`);
   const flags = [`--cacert=${kit('ca.crt')}`, `--cert=${kit('root.crt')}`, `--key=${kit('root.key')}`];
@@ -59,7 +57,6 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
 });
 
 withEtcdctl.test('apply keeps a removed user who was given a certificate again', async (t) => {
-  t.timeout(120_000);
   const cluster = await plannedCluster(t);
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   t.like(await cluster.run(['user', 'remove', 'app', '--yes']), { code: 0 });
@@ -83,7 +80,6 @@ test('members with one cluster ID are separate clusters if they do not list each
 });
 
 test('plan and apply --yes name a portal that does not run yet, and keep their exit codes', async (t) => {
-  t.timeout(120_000);
   const cluster = await plannedCluster(t);
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   cluster.writePlan((text) => `${text}portal: { host: localhost, port: 18443 }\n`);

@@ -12,7 +12,6 @@ import { TestClients } from './clients.js';
 import { checkCell, startTimeErrorMs } from './table.js';
 
 judge('etcdctl').test('a password, its watches and a waiting request end with their kit', async (t) => {
-  t.timeout(240_000);
   const here = await portalHere(t, { requests: { roles: ['root'] } });
   const setting = { ...here, t, clients: new TestClients(t, here.cluster) };
   await checkCell(setting, 'included', 'a compromised key', 'kit');
@@ -23,7 +22,6 @@ judge('etcdctl').test('a password, its watches and a waiting request end with th
 judge('etcd', 'etcdctl', 'tmux').test(
   "a terminal offers to close etcd's connections, and scripts are warned",
   async (t) => {
-    t.timeout(240_000);
     const here = await portalHere(t, {}, { engine: 'etcd' });
     const { cluster } = here;
     const clients = new TestClients(t, cluster);
@@ -44,7 +42,6 @@ judge('etcd', 'etcdctl', 'tmux').test(
 );
 
 judge('etcdctl').test('a leaked password is replaced once, also if the cluster is down at first', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const clients = new TestClients(t, cluster);
   const presentPassword = () =>
@@ -67,7 +64,6 @@ judge('etcdctl').test('a leaked password is replaced once, also if the cluster i
 });
 
 judge('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const clients = new TestClients(t, cluster);
   await done(t, cluster, 'up', '-d');

@@ -13,7 +13,6 @@ for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries(
     judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
       `${engine}: after ${title}, only what it names works`,
       async (t) => {
-        t.timeout(600_000);
         const { directory, signIn } = await runningProvider(t, false);
         const { issuer, caFile, sign } = await tokenIssuer(t);
         const settings = {

@@ -231,7 +231,6 @@ for (const engine of ['included', 'etcd'] as const) {
   judge(...programs).serial(
     `Prometheus answers each query of the dashboard, and sees a member stop: ${engine}`,
     async (t) => {
-      t.timeout(180_000);
       const cluster = await appliedCluster(t, { count: 2, engine });
       t.is((await cluster.run(['up', '--detach'])).code, 0);
       const folder = join(temporaryFolder(t), 'prometheus');

@@ -145,7 +145,6 @@ const cases: readonly ProblemCase[] = [
 ];
 
 export async function checkProblemCases(t: ExecutionContext, engine: 'included' | 'etcd'): Promise<void> {
-  t.timeout(300_000);
   // The CA has to be older than the certificate that is about to expire.
   const cluster = await plannedCluster(t, { engine });
   cluster.writePlan((plan) => `${plan}pki: { certDays: 730 }\n`);

@@ -15,7 +15,6 @@ judge('etcdctl').test('every report shows each problem until it is fixed: the in
 );
 
 test('members that form separate clusters are not healthy in any report', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { count: 2 });
   const plan = planOf(cluster);
   for (const member of plan.members) {

@@ -6,7 +6,6 @@ import { freePort } from '../../../support/ports.js';
 import { judge } from '../../../support/required-tools.js';
 
 const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine });
   const rootAt = (port?: number) => etcdctlFor(atPort(port, asUser(cluster, 'root')));
   await cluster.run(['up', '-d']);
@@ -37,7 +36,6 @@ withEtcd.test(
 );
 
 withEtcd.test('an old plan or a renamed member changes nothing, and the hint says how to undo it', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { engine: 'etcd', count: 2 });
   await cluster.run(['up', '-d']);
   const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');

@@ -12,7 +12,6 @@ import { judge } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
@@ -135,7 +134,6 @@ test('member commands reject invalid arguments before they change the plan or th
 });
 
 test('a member on a new host keeps only the addresses that other members have too', async (t) => {
-  t.timeout(120_000);
   const { cluster, done } = await prepared(t, { count: 3 });
   cluster.writePlan((text) => text.replace(/name: (m\d), /g, '$&addresses: [$1.example.org, etcd.example.org], '));
   await done('apply');

@@ -68,7 +68,6 @@ test('new certificates wait for the move only if they lack an address that is in
 judge('etcd', 'etcdctl', 'openssl', 'ss').test(
   'members with peerHost run, are adopted, and leave that network',
   async (t) => {
-    t.timeout(180_000);
     const cluster = await plannedCluster(t, { engine: 'etcd', count: 3 });
     const { at, members } = cluster;
     const done = async (...words: readonly string[]): Promise<void> => {

@@ -14,7 +14,6 @@ async function votersOf(cluster: TestCluster): Promise<string[]> {
 }
 
 const recovers = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const lose = async (...names: string[]): Promise<void> => {
     t.is((await cluster.run(['down'])).code, 0);
@@ -49,7 +48,6 @@ judge('etcd').test('a stopped cluster replaces a member, and goes on after a maj
 
 // The database of etcd 3.5.16 keeps a promoted member as a learner.
 judge('etcd-3.5').test('members that joined in one recovery count as voters in the next', async (t) => {
-  t.timeout(240_000);
   const [cluster, bin] = [await appliedCluster(t, { engine: 'etcd', count: 2 }), temporaryFolder(t)];
   symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
   const run = (...args: string[]) => cluster.run(args, { PATH: `${bin}:${process.env.PATH}` });

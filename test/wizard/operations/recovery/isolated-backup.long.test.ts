@@ -10,7 +10,6 @@ import { eventually } from '../../../support/wait.js';
 
 for (const engine of ['included', 'etcd'] as const)
   judge('etcd').test(`a member without a leader saves its data once, and recover can use it: ${engine}`, async (t) => {
-    t.timeout(180_000);
     const { cluster, done } = await prepared(t, { engine, count: 3 });
     await done('up -d');
     const [folder, dir] = [temporaryFolder(t), temporaryFolder(t)];

@@ -11,7 +11,6 @@ const storeCommitMs = 500;
 
 for (const engine of engineNames)
   judge('etcd', 'etcdctl').test(`all members get the last write before the survivor crashed: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const { cluster, done } = await prepared(t, { engine, count: 2 });
     await done('up -d');
     await rootClient(t, cluster).put('/app/last', 'acknowledged');

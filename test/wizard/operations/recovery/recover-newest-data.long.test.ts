@@ -40,7 +40,6 @@ for (const engine of enginesOr('etcd')) {
   const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const { cluster, run, done } = await prepared(t, { engine, count: 3 });
     await done('up -d');
     await done(`snapshot save ${cluster.at('start.db')}`);
@@ -67,7 +66,6 @@ for (const engine of enginesOr('etcd')) {
 }
 
 judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
-  t.timeout(240_000);
   const { cluster, run, done } = await prepared(t, { count: 2 });
   await done('up -d');
   await done(`snapshot save ${cluster.at('start.db')}`);
@@ -85,7 +83,6 @@ judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan ret
 });
 
 judge('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
-  t.timeout(240_000);
   const { cluster, done } = await prepared(t, { count: 4 });
   await done('up -d');
   await stopMember(cluster.dir, 'm1');
@@ -99,7 +96,6 @@ judge('etcdctl').test('of two survivors, the one with the newer log is kept', as
 judge('etcdctl').test(
   'a member that has more writes than the majority is not replaced without a decision',
   async (t) => {
-    t.timeout(240_000);
     const { cluster, run, done } = await prepared(t, { count: 3 });
     const client = rootClient(t, cluster, cluster.members.slice(2));
     await done('up -d');
@@ -131,7 +127,6 @@ judge('etcdctl').test(
 );
 
 judge('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
-  t.timeout(240_000);
   const { cluster, run, done } = await prepared(t, { count: 3 });
   await done('up -d');
   await rootClient(t, cluster, cluster.members.slice(0, 1)).put('/app/a', 'kept');

@@ -61,7 +61,6 @@ for (const engine of enginesOr('etcd')) {
   });
 
   check(`a diverged member is replaced, and a lost majority is rebuilt from the survivor: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const { cluster, run, done } = await prepared(t, { engine, count: 3 });
     // Two clusters with the same ids and the same number of writes, but different values.
     await done('up -d');

@@ -6,7 +6,6 @@ import { judge } from '../../../support/required-tools.js';
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 
 judge('etcd', 'etcdctl').test('a snapshot migrates keys and access to the other engine and back', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const run = async (...words: string[]): Promise<string> => {
     const { code, stderr } = await cluster.run(words);

@@ -21,7 +21,6 @@ function memberFlags({ members: [member] }: TestCluster, dataDir: string): reado
 
 for (const engine of engines) {
   judges.test(`--data-dir restores for the engine of the plan: ${engine}`, async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const app = etcdctlAs(cluster, 'app');
@@ -44,7 +43,6 @@ for (const engine of engines) {
   });
 
   judges.test(`the revision of Kubernetes data is raised and compacted, also a second time: ${engine}`, async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const root = etcdctlAs(cluster, 'root');
@@ -78,7 +76,6 @@ for (const engine of engines) {
 }
 
 judges.test('without a plan the output names the engine, and etcd does not start on data of the other', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const snapshot = cluster.at('../saved.db');
   await succeed(t, cluster.run(['up', '-d']));

@@ -20,7 +20,6 @@ function values(file: string, bucket: string): readonly string[] {
 judge('etcd', 'etcdctl').test(
   'restored data has only the new members, and works with a member that etcdctl restored',
   async (t) => {
-    t.timeout(120_000);
     const file = await snapshotOfStoppedMember(t, 'etcd');
     const cluster = await etcdCluster(t, 3);
     await cluster.restore(file, [0, 1]);

@@ -7,7 +7,6 @@ import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
 const judges = judge('etcd', 'etcd-3.5', 'etcdctl');
 
 judges.serial('the write-ahead log is identical to that of etcdutl 3.5', async (t) => {
-  t.timeout(120_000);
   const etcdutl = join(await realpath((await findInPath('etcd-3.5')) ?? ''), '../etcdutl');
   const file = await snapshotOfStoppedMember(t, 'etcd-3.5');
   const cluster = await etcdCluster(t, 5);
@@ -24,7 +23,6 @@ for (const [from, to] of [
   ['etcd-3.5', 'etcd'],
 ] as const)
   judges.serial(`data of ${from} is restored for ${to}, and survives a crash and a start with 3.5`, async (t) => {
-    t.timeout(180_000);
     const cluster = await etcdCluster(t, 3);
     await cluster.restore(await snapshotOfStoppedMember(t, from), [0, 1, 2], 1000);
     const kill = await cluster.start(to);

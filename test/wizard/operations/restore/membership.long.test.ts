@@ -16,7 +16,6 @@ const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${aw
 
 for (const engine of engines)
   judge('etcd', 'etcdctl').test(`restored members restart after the membership has changed: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const app = etcdctlAs(cluster, 'app');
@@ -44,7 +43,6 @@ for (const engine of engines)
   });
 
 test('a restored member that has lost its data exits and names the remedy', async (t) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t, { count: 2 });
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   const snapshot = cluster.at('../saved.db');
@@ -74,7 +72,6 @@ const serveForeign = async (cluster: TestCluster): Promise<string> =>
 judge('etcdctl').test(
   'data that 0.1.0 restored starts after a member was added, but not in another cluster',
   async (t) => {
-    t.timeout(240_000);
     const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('0.1.0')]);
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const released = (...words: string[]) => succeed(t, quorate([...words, '--dir', cluster.dir], '', {}, main));

@@ -11,7 +11,6 @@ import { judge } from '../../../support/required-tools.js';
 judge('etcd', 'etcdctl').test(
   "deleted keys are put back from either engine's snapshot, and nothing else changes",
   async (t) => {
-    t.timeout(240_000);
     const binary = Buffer.from('/app/\xff\x00', 'latin1');
     const clusters = await Promise.all(engines.map((engine) => appliedCluster(t, { engine })));
     for (const cluster of clusters) {
@@ -47,7 +46,6 @@ judge('etcd', 'etcdctl').test(
 );
 
 test('a listed backup is restored by its name, after mistakes and an interruption', async (t) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t);
   await succeed(t, cluster.run(['up', '--detach']));
   const client = rootClient(t, cluster);
@@ -96,7 +94,6 @@ test('a listed backup is restored by its name, after mistakes and an interruptio
 });
 
 test('existing keys are recognised beyond the first page of 10,000', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   await succeed(t, cluster.run(['up', '--detach']));
   const client = rootClient(t, cluster);

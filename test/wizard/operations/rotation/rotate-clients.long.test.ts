@@ -38,7 +38,6 @@ async function withRelease({ dir }: TestCluster): Promise<Pick<TestCluster, 'run
 
 for (const engine of enginesOr('etcd')) {
   tools.serial(`old kits work until --finish, and new kits work throughout: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const cluster = await appliedCluster(t, { engine });
     await exits(t, cluster, 0, 'up', '-d');
     await exits(t, cluster, 0, 'kubeadm');
@@ -62,7 +61,6 @@ for (const engine of enginesOr('etcd')) {
   });
 
   tools.serial(`the cluster can be operated while both CAs are trusted: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const cluster = await appliedCluster(t, { engine });
     await exits(t, cluster, 0, 'up', '-d');
     await exits(t, cluster, 0, 'user', 'add', 'ann', '--role', 'writer');
@@ -102,7 +100,6 @@ for (const engine of enginesOr('etcd')) {
   });
 
   tools.serial(`a rotation that the earlier release began is finished, with its revocations: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const cluster = await plannedCluster(t, { engine });
     const release = await withRelease(cluster);
     await exits(t, release, 0, 'apply');
@@ -122,7 +119,6 @@ for (const engine of enginesOr('etcd')) {
 tools.serial(
   'a member of the earlier release follows a rotation of intermediate CAs, and rejects revoked kits',
   async (t) => {
-    t.timeout(240_000);
     const cluster = await plannedCluster(t);
     cluster.writePlan((text) => `${text}pki: { authority: intermediate }\n`);
     const release = await withRelease(cluster);
@@ -168,7 +164,6 @@ test('a revoked certificate that has since expired is not replaced either', asyn
 });
 
 tools.serial('a rotation that is killed while it restarts etcd completes when it is repeated', async (t) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   await exits(t, cluster, 0, 'up', '-d');
   const old = copyKit(cluster, 'app');
@@ -186,7 +181,6 @@ tools.serial('a rotation that is killed while it restarts etcd completes when it
 });
 
 tools.serial('--finish changes nothing while a member is down', async (t) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t, { count: 3 });
   await exits(t, cluster, 0, 'up', '-d');
   const old = copyKit(cluster, 'app');

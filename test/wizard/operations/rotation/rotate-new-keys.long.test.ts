@@ -50,7 +50,6 @@ for (const [engine, when] of [
   ['etcd', 'during'],
 ] as const)
   tools.serial(`after --new-keys nothing works from a copy of DIR made ${when} the rotation: ${engine}`, async (t) => {
-    t.timeout(240_000);
     const cluster = await appliedCluster(t, { engine });
     const port = await freePort();
     const withPassword = (text: string): string =>
@@ -98,7 +97,6 @@ for (const [engine, when] of [
   });
 
 test('--new-keys is remembered after an interruption, and replaces a new CA that was not in use yet', async (t) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t, { count: 3 });
   await exits(t, cluster, 0, 'up', '-d');
   const pid = cluster.pid('m3');

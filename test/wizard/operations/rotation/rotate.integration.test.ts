@@ -88,7 +88,6 @@ test('a revoked certificate stays rejected during and after a rotation', async (
 
 for (const engine of ['included', 'etcd'] as const)
   judge('etcd').test(`a user who is removed during a rotation loses access immediately: ${engine}`, async (t) => {
-    t.timeout(180_000);
     const cluster = await appliedCluster(t, { engine });
     t.is((await cluster.run(['up', '-d'])).code, 0);
     const old = kitOf(cluster, 'app');
@@ -128,7 +127,6 @@ for (const [engine, [what, days, refusal, notWhileRunning]] of [
   ['included', early],
 ] as const)
   judge('etcd').test(`a CA that ${what} is replaced in one step while the cluster is stopped: ${engine}`, async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t, { engine });
     t.is((await cluster.run(['up', '-d'])).code, 0);
     const root = kitOf(cluster, 'root');

@@ -94,7 +94,6 @@ const damages: readonly (readonly [title: string, damage: (data: string) => void
 ];
 
 test('a member refuses to start on damaged data with an explanation, and has all keys once the data is restored', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   t.is((await up(cluster)).code, 0);
   await put(cluster);
@@ -117,7 +116,6 @@ test('a member refuses to start on damaged data with an explanation, and has all
 });
 
 test('a single member whose log is truncated points to recover, which restores a backup', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   t.is((await up(cluster)).code, 0);
   await put(cluster);
@@ -146,7 +144,6 @@ test('a store file that is gone is made again from the log', async (t) => {
 });
 
 test("a member on another member's data, or another cluster's, names both and leaves the data alone", async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await up(cluster)).code, 0);
   await put(cluster);
@@ -263,7 +260,6 @@ const fill = fileURLToPath(new URL('fill-disk.js', import.meta.url));
 withMountNamespace().test(
   'a member stops on a full disk with the reason, and restarts with all acknowledged writes',
   async (t) => {
-    t.timeout(120_000);
     const cluster = await appliedCluster(t);
     mkdirSync(cluster.at('data'), { recursive: true });
     const script = `mount -t tmpfs -o size=64m tmpfs "$0/data" && head -c 61M /dev/zero > "$0/data/other" || exit 99

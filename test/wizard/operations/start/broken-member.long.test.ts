@@ -14,7 +14,6 @@ const forgetMembers = ({ at, members }: TestCluster): void => {
 };
 
 const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['down'])).code, 0);
@@ -50,7 +49,6 @@ test(
 judge('etcd').test('up starts the others if a member has lost its data, and suggests the fix: etcd', emptied('etcd'));
 
 const alone = (engine: EngineName) => async (t: ExecutionContext) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { engine });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['down'])).code, 0);
@@ -75,7 +73,6 @@ test(
 judge('etcd').test('a single member that has lost its data starts empty only with --new-cluster: etcd', alone('etcd'));
 
 test('a member that was restored alone from a snapshot is named, and the others run', async (t) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { count: 3 });
   const snapshot = cluster.at('../alone.db');
   t.is((await cluster.run(['up', '-d'])).code, 0);

@@ -12,7 +12,6 @@ const metaBytes = 2 * 4096;
 judge('etcd', 'setpriv').test(
   'a crash on bad pages counts as damage, and an unreadable database does not',
   async (t) => {
-    t.timeout(120_000);
     const { cluster, run, done } = await prepared(t, { engine: 'etcd' });
     await done('up -d');
     await done('down');

@@ -7,7 +7,6 @@ const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url).hre
 const maxSideEffects = 12;
 
 test('a member is found again if up is killed right after starting it', async (t) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t);
   const processes = () => findProcessesByEnv('ETCD_DATA_DIR', [cluster.at('data/m1')]);
   // The first side effect at which the kill leaves a process is the one that records its pid.

@@ -14,7 +14,6 @@ function rewritePid({ at }: TestCluster, member: string, line: 1 | 2, change: (t
 }
 
 test('after DIR was moved, up restarts the members in the new folder, and kits name it', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { keyType: defaultKeyType });
   const dir = `${cluster.dir}-moved`;
   t.teardown(() => stopAllMembers(dir));

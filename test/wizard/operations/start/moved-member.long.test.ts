@@ -23,7 +23,6 @@ async function move(cluster: TestCluster, names: readonly string[]): Promise<Map
 }
 
 const moves = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  t.timeout(240_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const follow = async (names: readonly string[], title: string): Promise<void> => {
     const expected = await move(cluster, names);

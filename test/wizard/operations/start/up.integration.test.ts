@@ -140,7 +140,6 @@ async function attending({ dir }: TestCluster) {
 }
 
 test.serial('up does not start a member again that stops just after it was ready', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const up = cluster.start(['up']);
   // The members are recorded once they are ready, and before their settings are compared.

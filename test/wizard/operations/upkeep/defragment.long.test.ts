@@ -22,7 +22,6 @@ async function fillAndEmpty(t: ExecutionContext, cluster: TestCluster): Promise<
 }
 
 const frees = (engine: 'included' | 'etcd', count: number) => async (t: ExecutionContext) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine, count });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   await fillAndEmpty(t, cluster);

@@ -6,7 +6,6 @@ import { judge } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
 judge('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
-  t.timeout(120_000);
   const { cluster, done } = await prepared(t, {});
   const { dir } = cluster;
   const plan = await previewPlanEdit(dir, (text) => text);

@@ -18,7 +18,6 @@ const noticeDays = 30;
 const [stepDays, quietStepDays] = [14, 56];
 
 judge('faketime', 'openssl').test('in twelve years, nothing in use expires without 30 days of warnings', async (t) => {
-  t.timeout(1_800_000);
   const home = temporaryFolder(t);
   const [dir, clockFile] = [join(home, 'quorate'), join(home, 'clock')];
   const setDay = (day: number): void => {

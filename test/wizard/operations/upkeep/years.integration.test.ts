@@ -16,7 +16,6 @@ const dayMs = 86_400_000;
 const authorityDays = 1100;
 
 test('for years nothing in DIR expires, and the end of the CA is reported three months before', async (t) => {
-  t.timeout(120_000);
   const { dir, at, run, writePlan } = await plannedCluster(t);
   writePlan((text) => `${text}pki: { caDays: ${authorityDays} }\nportal: { host: localhost }\n`);
   t.is((await run(['apply'])).code, 0);

@@ -94,7 +94,6 @@ judge('etcdctl').test(`${seesNothingMore}: included`, endsWatches('included'));
 judge('etcd', 'etcdctl').test(`${seesNothingMore}: etcd`, endsWatches('etcd'));
 
 test('user remove completes when repeated after being killed at any time', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['user', 'add', 'ann', '--role', 'writer'])).code, 0);

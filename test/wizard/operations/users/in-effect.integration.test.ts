@@ -8,7 +8,6 @@ import { done, fails, jsonOf } from '../../portal/kits.js';
 const { test } = judge('etcdctl');
 
 test('user list shows the roles that are held, and marks those that differ from the grants', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   await done(t, cluster, 'up', '--detach');
   const root = etcdctlAs(cluster, 'root');
@@ -48,7 +47,6 @@ test('user list shows the roles that are held, and marks those that differ from 
 });
 
 test('a removed role stays removed after a restore, and a new role has only the given permissions', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   await done(t, cluster, 'up', '--detach');
   const root = etcdctlAs(cluster, 'root');

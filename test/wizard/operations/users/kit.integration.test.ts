@@ -43,7 +43,6 @@ async function triedWith({ name, endpoints, ca, certificate, key }: KitFolder): 
 
 /** From a request on the user's machine to a user who has left. */
 const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { engine });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
@@ -101,7 +100,6 @@ judge('etcd', 'etcdctl').test(
 );
 
 test('user kit unpacks and tests a packed kit, and overwrites nothing', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const theirs = temporaryFolder(t);
@@ -254,7 +252,6 @@ test('folders and files that are not client kits are rejected', async (t) => {
 });
 
 test('with a kit and no plan, status says who the user is, and whether the kit works', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '--detach'])).code, 0);
   const copy = copyOut(cluster, 'users/app');

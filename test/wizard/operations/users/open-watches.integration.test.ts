@@ -25,7 +25,6 @@ function watchAs(t: ExecutionContext, cluster: TestCluster, user: string): (valu
 }
 
 judge('etcd', 'etcdctl').test('status names the restart that closes a watch which outlives its role', async (t) => {
-  t.timeout(120_000);
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   await done(t, cluster, 'up', '--detach');
   const started = Date.now();

@@ -12,7 +12,6 @@ import { openPane } from '../../../support/tmux.js';
 import { done, fails, jsonOf } from '../../portal/kits.js';
 
 judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and proposes their end date", async (t) => {
-  t.timeout(180_000);
   const cluster = await appliedCluster(t);
   const run = (line: string) => done(t, cluster, ...line.split(' '));
   await run('up -d');
@@ -68,7 +67,6 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
 });
 
 judge('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {
-  t.timeout(180_000);
   const cluster = await plannedCluster(t, { engine: 'etcd' });
   const run = (line: string) => done(t, cluster, ...line.split(' '));
   await run('apply');

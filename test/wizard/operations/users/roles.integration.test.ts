@@ -13,7 +13,6 @@ for (const engine of ['included', 'etcd'] as const) {
   const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   test(`${engine}: roles are changed in plan and store together, and nothing else is`, async (t) => {
-    t.timeout(180_000);
     const cluster = await plannedCluster(t, { engine });
     await done(t, cluster, 'apply');
     await done(t, cluster, 'up', '--detach');
@@ -86,7 +85,6 @@ for (const engine of ['included', 'etcd'] as const) {
   });
 
   test(`${engine}: a grant ends at its date and stays ended, and the history survives a restore`, async (t) => {
-    t.timeout(180_000);
     const cluster = await plannedCluster(t, { engine });
     await done(t, cluster, 'apply');
     await done(t, cluster, 'up', '--detach');

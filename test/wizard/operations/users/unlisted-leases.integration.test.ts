@@ -3,7 +3,7 @@ import { appliedCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 
-// Cancels every listing of leases in this process, so these tests have a file of their own.
+// Needs its own process: it cancels every listing of leases.
 const { leases } = EtcdClient.prototype;
 EtcdClient.prototype.leases = function (this: EtcdClient) {
   return leases.call(this, { signal: AbortSignal.abort() });

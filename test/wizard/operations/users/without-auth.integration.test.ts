@@ -10,7 +10,6 @@ import { shell } from '../../../support/shell.js';
 judge('etcd', 'etcdctl', 'openssl').test(
   'on an adopted etcd without auth, commands say that roles and revocations have no effect',
   async (t) => {
-    t.timeout(300_000);
     const { folder, endpoints, asRoot, etcdctl } = await handMadeEtcd(t, { asks: true });
     await etcdctl('role', 'add', 'reader');
     await etcdctl('role', 'grant-permission', 'reader', '--prefix', 'read', '/registry/pods/');

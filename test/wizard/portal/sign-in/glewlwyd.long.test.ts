@@ -50,7 +50,6 @@ database = { type = "sqlite3"\npath = "${folder}/db" };\n`,
 judge('glewlwyd', 'sqlite3', 'curl', 'openssl', 'etcdctl').test(
   'a user of Glewlwyd signs in, renews, and loses access with the account',
   async (t) => {
-    t.timeout(240_000);
     const { url, certificate, curl, api } = await startGlewlwyd(t);
     const here = await portalHere(t);
     const issuer = `${url}/api/oidc`;

@@ -20,7 +20,6 @@ import { type Behaviour, imitatedProvider } from './imitation.js';
 const { test } = judge('curl', 'openssl', 'etcdctl');
 
 async function setUp(t: ExecutionContext) {
-  t.timeout(240_000);
   const { state, settings } = await imitatedProvider(t);
   const here = await portalHere(t, { signIn: settings });
   const { auth } = rootClient(t, here.cluster);

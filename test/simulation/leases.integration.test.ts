@@ -135,7 +135,6 @@ class LeaseSimulation {
 }
 
 test('no lease expires early, whatever happens to the members, and every lease expires that is not renewed', async (t) => {
-  t.timeout(300_000);
   const sums = { promises: 0, ends: 0 };
   for (const seed of process.env.LEASE_SEEDS === undefined ? [...seeds, ...telling] : seeds) {
     const folder = await mkdtemp(join(tmpdir(), 'quorate-leases-'));

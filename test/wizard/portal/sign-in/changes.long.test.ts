@@ -28,7 +28,6 @@ for (const engine of enginesOr('etcd')) {
   const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
-    t.timeout(300_000);
     const { directory, signIn } = await runningProvider(t, false);
     const portal = await runningPortal(t, { engine, signIn });
     const { cluster, url } = portal;
@@ -69,7 +68,6 @@ for (const engine of enginesOr('etcd')) {
 }
 
 judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
-  t.timeout(300_000);
   const { directory, signIn } = await runningProvider(t, false);
   const portal = await runningPortal(t, { signIn });
   const { cluster } = portal;

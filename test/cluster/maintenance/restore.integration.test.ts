@@ -80,7 +80,6 @@ const play = async (client: EtcdClient): Promise<void> => {
 etcd.test(
   'our store serves a snapshot and a data folder of a real etcd: all revisions, leases, users and roles',
   async (t) => {
-    t.timeout(120_000);
     const real = await startEtcd(t);
     const theirs = clientOf(t, real.endpoint);
     await play(theirs);
@@ -109,7 +108,6 @@ etcd.test(
 );
 
 etcd.test('nothing is lost from our store to etcd and back, including enabled auth', async (t) => {
-  t.timeout(120_000);
   const first = await startMember(t);
   const ours = first.client();
   await play(ours);

@@ -9,7 +9,6 @@ import { runningPortal } from './portal.js';
 judge('etcdctl', 'curl', 'openssl', 'tmux').test(
   'users whom an older plan lacks keep their access until apply is confirmed',
   async (t) => {
-    t.timeout(180_000);
     const portal = await runningPortal(t);
     const { cluster, home } = portal;
     const readPlan = (): string => readFileSync(cluster.at('quorate.yaml'), 'utf8');
@@ -69,7 +68,6 @@ judge('etcdctl', 'curl', 'openssl', 'tmux').test(
 judge('etcdctl').test(
   'certificates that only the portal has recorded are revoked although the plan lacks the portal',
   async (t) => {
-    t.timeout(180_000);
     const portal = await runningPortal(t);
     const { cluster } = portal;
     const invitations = [await portal.invite('ann'), await portal.invite('bob')];

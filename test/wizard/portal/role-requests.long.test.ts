@@ -17,7 +17,6 @@ const isRoot = (kit: Kit): Promise<boolean> => isAllowed({ kit }, 'put', '/other
 judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
   'in a browser, a user of single sign-on requests a role, gets it, and loses it at the end date',
   async (t) => {
-    t.timeout(240_000);
     const { directory, signIn } = await runningProvider(t, false);
     const settings = { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS };
     const here = await portalHere(t, { requests, signIn: settings }, { engine: 'etcd' });
@@ -67,7 +66,6 @@ judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
 );
 
 judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role with their kit', async (t) => {
-  t.timeout(240_000);
   const here = await portalHere(t, { requests });
   const { cluster } = here;
   const ann = await joined(t, here, 'ann');
@@ -122,7 +120,6 @@ judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role w
 judge('chromium', 'etcdctl', 'curl', 'openssl').serial(
   "approvers see a contractor's last day, and the contractor sees each decision",
   async (t) => {
-    t.timeout(240_000);
     const here = await portalHere(t, { requests });
     const { cluster, clock, portal } = here;
     const invited = await cluster.run(['invite', 'con', '--read', '/app/', '--until', '2099-03-31']);

@@ -49,7 +49,6 @@ async function whileRunning(t: ExecutionContext, member: ChildProcess, work: () 
 judge('etcd', 'etcdctl').test(
   '`serve` refuses the data folder of an etcd, and its hint has a command that imports the data',
   async (t) => {
-    t.timeout(120_000);
     const { flags, etcdctl } = await place(t);
     const succeeds = (...args: string[]) => etcdctl(...args).then(Boolean, () => false);
     await whileRunning(t, spawn('etcd', flags, { stdio: 'ignore' }), async () => {

@@ -9,7 +9,6 @@ import { type FrontOptions, startFront } from '../http/front.js';
 const refusedAtLimit = 'refused a call at a limit';
 
 async function start(t: ExecutionContext, options: FrontOptions = {}) {
-  t.timeout(120_000);
   const warnings: LogFields[] = [];
   const warn = (message: string, fields?: LogFields): void => void warnings.push({ message, ...fields });
   const front = await startFront(t, { logger: { ...silentLogger, warn }, ...options });
