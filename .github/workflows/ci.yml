@@ -44,10 +44,10 @@ jobs:
       - run: npm start -- down
       - run: npm start -- program "$RUNNER_TEMP/quorate.tar.gz" --arch x64
 
-  # All suites that a change has to pass, with the reference tools. At night also the long ones.
+  # All suites that a change has to pass, with the reference tools.
   full:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 90
     container:
       image: node:24-bookworm
       # The tests boot servers in containers of their own.
@@ -59,19 +59,35 @@ jobs:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
-      - if: github.event_name == 'schedule'
-        uses: mamba-org/setup-micromamba@v2
+
+  # Every suite at the large size, in parts that fit a job's time limit.
+  nightly:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8]
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - if: github.event_name == 'schedule'
-        run: |
-          .ci/install --long
+      - run: .ci/install --long && npm ci
+      - run: |
           export PATH="$PATH:/opt/quorate-tools/bin"
-          npm run test:long
-          # In .ci/run, some of these use only one engine.
-          npm run test:long -- test/servers/*.integration.test.ts
+          bash .ci/isolated npm test -- --suite=unit,integration,long --part=${{ matrix.part }}/8
         env:
           QUORATE_JUDGES: required
+          QUORATE_TEST_SIZE: large
+          QUORATE_TEST_SEED: ${{ github.run_number }}
 
   # Users' own audits can't see the bundled packages.
   audit:
@@ -99,5 +115,6 @@ jobs:
       - run: npm ci
       - run: node dist/scripts/default-etcd.js "$RUNNER_TEMP/etcd" && echo "$RUNNER_TEMP/etcd" >>"$GITHUB_PATH"
       - run: >-
-          npm test -- test/lifecycle/written-etcd.integration.test.ts
+          npm test -- test/lifecycle/written.integration.test.ts
           test/wizard/operations/{apply,members,restore,rotation,users}/*.integration.test.ts
+          test/wizard/operations/{restore/membership,rotation/*}.long.test.ts
