@@ -17,7 +17,7 @@ access:
   users: [{ name: app, roles: [writer] }]
 `,
   );
-  const writes = async (): Promise<boolean> => (await quorate('kv', 'put', '/app/a', '1', '--as', 'app')).code === 0;
+  const put = () => quorate('kv', 'put', '/app/a', '1', '--as', 'app');
   const revoked = /^revoked write prefix \/app\/ from role writer$/m;
   await done('deploy', '--yes');
   await done('snapshot', 'save', snapshot);
@@ -25,10 +25,10 @@ access:
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('readwrite', 'read'));
   t.regex(await done('init', '--yes'), /access changes are pending/);
   await done('cert', 'renew', '--all', '--yes');
-  t.true(await writes());
+  t.is((await put()).code, 0);
   t.regex(await done('deploy', '--yes'), revoked);
-  t.false(await writes());
+  t.regex((await put()).stderr, /permission denied/);
 
   t.regex(await done('snapshot', 'restore', snapshot, '--yes'), revoked);
-  t.false(await writes());
+  t.regex((await put()).stderr, /permission denied/);
 });

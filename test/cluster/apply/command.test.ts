@@ -1,5 +1,5 @@
-// Needs its own process: other modules raise the recursion limit of protobufjs.
-
+// Sets the recursion limit that members have.
+import '../../../cluster/wire/method.js';
 import test from 'ava';
 import { decodeCommand, encodeCommand } from '../../../cluster/apply/command.js';
 import { authRevision, index, leaseId, memberId, revision, term } from '../../../cluster/numbers.js';
@@ -173,8 +173,9 @@ test('transactions with too many levels are refused before they are proposed', (
     caller: undefined,
     action: nested(depth),
   });
-  t.throws(() => encodeCommand(command(200)), { code: 'too-many-ops' });
-  for (let depth = 0; depth < 60; depth++) {
+  t.throws(() => encodeCommand(command(1_300)), { code: 'too-many-ops' });
+  // Each level is two messages.
+  for (const depth of [0, 1, 100, 1_247, 1_248, 1_249, 1_250, 1_251]) {
     try {
       t.deepEqual(decodeCommand(encodeCommand(command(depth)), index(1)).action.kind, 'txn');
     } catch (error) {
