@@ -1,3 +1,5 @@
+// Needs its own process: it has a top-level await.
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';

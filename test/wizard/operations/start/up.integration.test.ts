@@ -10,7 +10,7 @@ import { mayBeAlive, processIdentity } from '../../../../wizard/workspace/proces
 import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import { eventually, until } from '../../../support/wait.js';
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 
@@ -333,6 +333,7 @@ test('a zombie does not count as alive', async (t) => {
   const [line] = await once(parent.stdout.setEncoding('utf8'), 'data');
   const identity = processIdentity(Number(line));
   t.true(mayBeAlive(identity));
+  await until('the shell is replaced', () => readFileSync(`/proc/${parent.pid}/comm`, 'utf8') === 'sleep\n');
   process.kill(identity.pid, 'SIGKILL');
   await eventually('it is a zombie', () => (mayBeAlive(identity) ? undefined : true));
   t.notThrows(() => process.kill(identity.pid, 0), 'the system still has its number');
