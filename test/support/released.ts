@@ -10,6 +10,7 @@ const commits = {
   '0.2.0': 'cdcf0903',
   '0.3.0': '20460992',
   '0.4.0': 'a4c68e81',
+  '0.5.0': '8639ede0',
 } as const;
 
 export type Release = keyof typeof commits;
