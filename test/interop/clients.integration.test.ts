@@ -1,3 +1,5 @@
+// Needs its own process: its members would keep running during the tests of other files.
+
 import test from 'ava';
 import type { Etcd3, IOptions } from 'etcd3';
 import { kitFiles } from '../../wizard/workspace/layout.js';

@@ -5,7 +5,19 @@ import { LocalCluster } from './local-cluster.js';
 import { readStory, type Step } from './stories.js';
 
 /** What is said when a command is wrong in itself: the story would compare nothing. */
-const misunderstood = /^stderr: sh: .*not found|unknown (command|flag|shorthand)|syntax error|panic:/m;
+const misunderstood = /^stderr: sh: .*not found|unknown (command|flag|shorthand)|syntax error|panic:|gave up waiting/m;
+
+/** Runs before each command. It enters the temporary folder that contains DIR. */
+const prelude = `cd "$KITS/../.."
+wait_for_lines() {
+  count=$1; shift
+  for _ in $(seq 600); do
+    [ "$("$@" 2>/dev/null | grep -c .)" -ge "$count" ] && return
+    sleep 0.1
+  done
+  echo "gave up waiting for $*" >&2
+}
+`;
 
 /** Two clusters of the same plan, ours and a real etcd's, for as long as the file's tests run. */
 export class Comparison {
@@ -56,7 +68,7 @@ export class Comparison {
     const [theirs = [], got = []] = await Promise.all(
       both.map(async (cluster) => {
         const [other = cluster] = both.filter((each) => each !== cluster);
-        return comparable(cluster, await cluster.shell(user, command, { STRANGERS: other.kits }));
+        return comparable(cluster, await cluster.shell(user, prelude + command, { STRANGERS: other.kits }));
       }),
     );
     t.notRegex(theirs.join('\n'), misunderstood, command);

@@ -1,3 +1,5 @@
+// Needs its own process: its members would keep running during the tests of other files.
+
 import { once } from 'node:events';
 import { type Etcd3, type IKeyValue, Range, type Watcher } from 'etcd3';
 import { judge } from '../support/required-tools.js';

@@ -1,3 +1,5 @@
+// Needs its own process: its members would keep running during the tests of other files.
+
 import { judge } from '../support/required-tools.js';
 import { Comparison } from './comparison.js';
 
