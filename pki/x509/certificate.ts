@@ -134,6 +134,9 @@ function namesOf(printed: string): { names: SubjectName[]; otherNames: string[] 
   return { names, otherNames };
 }
 
+/** Caches the issuer whose signature was valid. Every chain check would otherwise verify the CA's own signature again. */
+const verifiedIssuers = new WeakMap<X509Certificate, X509Certificate>();
+
 /**
  * Whether `ca` signed `leaf`: the names match and the signature is valid. False for keys and algorithms that OpenSSL
  * does not support.
@@ -141,8 +144,11 @@ function namesOf(printed: string): { names: SubjectName[]; otherNames: string[] 
 export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
   const issuer = toX509Certificate(ca.pem, 'the authority');
   const subject = toX509Certificate(leaf.pem, 'the certificate');
+  if (verifiedIssuers.get(subject) === issuer) return true;
   try {
-    return subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
+    const isValid = subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
+    if (isValid) verifiedIssuers.set(subject, issuer);
+    return isValid;
   } catch {
     return false;
   }
