@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
 import { findInPath } from '../../wizard/util/find-in-path.js';
+import { showsNoAccess } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { OpensslCa } from '../support/openssl-ca.js';
 import { main } from '../support/quorate.js';
@@ -51,9 +52,20 @@ async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<Takeov
   return { admin, booted, first, readPlan: () => readFile(join(admin.dir, 'quorate.yaml'), 'utf8') };
 }
 
+const curlTimedOut = 28;
+
+/** @throws after a timeout, which shows neither that the client works nor that it is refused */
+async function works(server: Server, line: string): Promise<boolean> {
+  const log = await server.run(`cd /etc/etcd; ETCDCTL_DEBUG=true ${line} 2>&1 >/dev/null || echo "exit $?"`);
+  const [, code] = /^exit (\d+)$/m.exec(log) ?? [];
+  if (code === undefined) return true;
+  if (line.startsWith('curl') ? Number(code) !== curlTimedOut : showsNoAccess(log)) return false;
+  throw new Error(`${line} is neither allowed nor refused: ${log}`);
+}
+
 async function workingClients(server: Server): Promise<string[]> {
-  const attempts = Object.entries(clients).map(([name, line]) => `(${line} >/dev/null 2>&1 && echo ${name}) &`);
-  return (await server.run(`cd /etc/etcd; ${attempts.join(' ')} wait`)).trim().split('\n').sort();
+  const attempts = Object.entries(clients).map(async ([name, line]) => ((await works(server, line)) ? [name] : []));
+  return (await Promise.all(attempts)).flat().sort();
 }
 
 for (const each of takeoverCases)

@@ -54,6 +54,9 @@ function wasRejected(log: string): boolean {
 /** Whether the stderr of a failed `etcdctl --debug` shows a denial or a rejection. */
 export const showsRefusal = (log: string): boolean => denial.test(log) || wasRejected(log);
 
+/** Likewise, or that nothing listens on the port. */
+export const showsNoAccess = (log: string): boolean => showsRefusal(log) || log.includes('connection refused');
+
 function outcomeOf(code: number | null, log: string): Outcome {
   if (code === 0) return 'allowed';
   if (denial.test(log)) return 'denied';

@@ -18,7 +18,7 @@ const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => 
   const signsIn = (password: string): Promise<boolean> =>
     client.auth.authenticate('app', password).then(
       () => true,
-      () => false,
+      (error: Error) => (/authentication failed/.test(error.message) ? false : Promise.reject(error)),
     );
 
   cluster.writePlan((text) => text.replace('roles: [writer] }', 'roles: [writer], password: true }'));

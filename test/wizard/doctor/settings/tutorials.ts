@@ -6,6 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
+import { showsNoAccess } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { freePorts } from '../../../support/ports.js';
 import { runHere } from '../../../support/quorate.js';
@@ -63,10 +64,15 @@ async function works(folder: string, etcd: string, etcdctl: string): Promise<boo
       if (/ready to serve client requests/.test(log)) resolve(true);
     }),
   );
-  const isWorking = (await Promise.race([exited, serving])) && !(await shell(`cd ${folder}; ${etcdctl}`)).failed;
-  child.kill('SIGKILL');
-  await exited;
-  return isWorking;
+  try {
+    if (!(await Promise.race([exited, serving]))) return false;
+    const { failed, stderr } = await shell(`cd ${folder}; ${etcdctl} --debug`);
+    if (failed && !showsNoAccess(stderr)) throw new Error(`the write is neither allowed nor refused: ${stderr}`);
+    return !failed;
+  } finally {
+    child.kill('SIGKILL');
+    await exited;
+  }
 }
 
 export async function compareWithPrograms(t: ExecutionContext, variation: Variation): Promise<void> {
