@@ -4,7 +4,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 
 const waitMs = 30_000;
-const lookMs = 40;
 
 /** A real terminal with a command in it. */
 export interface Pane {
@@ -27,11 +26,11 @@ export function openPane(t: ExecutionContext, command: string, { columns = 160, 
   return {
     async shows(pattern, timeoutMs = waitMs) {
       const deadline = Date.now() + timeoutMs;
-      for (;;) {
+      for (let pauseMs = 20; ; pauseMs = Math.min(1.3 * pauseMs, timeoutMs / 150, 1000)) {
         const screen = tmux('capture-pane', '-p', '-J');
         if (pattern.test(screen)) return screen;
         if (Date.now() > deadline) throw new Error(`the screen does not show ${pattern}:\n${screen}`);
-        await delay(timeoutMs > waitMs ? 5 * lookMs : lookMs);
+        await delay(pauseMs);
       }
     },
     colored: () => tmux('capture-pane', '-p', '-e'),

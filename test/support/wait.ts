@@ -5,10 +5,13 @@ type Look<Value> = () => Value | Promise<Value>;
 async function poll<Value>(what: string, look: Look<Value>, isDone: (value: Value) => boolean, timeoutMs: number) {
   const deadline = performance.now() + timeoutMs;
   for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 20)) {
+    const began = performance.now();
     const value = await look();
     if (isDone(value)) return value as Exclude<Value, undefined>;
     if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await delay(pauseMs);
+    // A look that starts a process must leave most of the CPU to what it waits for.
+    const restMs = Math.min(3 * (performance.now() - began), 500);
+    await delay(Math.max(pauseMs, restMs));
   }
 }
 
