@@ -4,6 +4,7 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { createPkcs12, type KeyType, pkcs12PasswordProblem, readBundle } from '#pki';
 import { judge } from '../support/required-tools.js';
+import { isLarge } from '../support/size.js';
 import { bench } from './setting.js';
 
 const judges = judge('openssl', 'keytool', 'certtool');
@@ -82,13 +83,18 @@ const forms = {
   ],
 };
 
-for (const [keyType, form] of [
+const cases = [
   ['ecdsa-p256', 'usual'],
-  ['rsa-2048', 'usual'],
-  ['ed25519', 'usual'],
   ['rsa-2048', 'legacy'],
   ['ecdsa-p256', 'legacy'],
-] as const) {
+] as const;
+/** The usual form derives its keys slowly, on purpose. */
+const slowCases = [
+  ['rsa-2048', 'usual'],
+  ['ed25519', 'usual'],
+] as const;
+
+for (const [keyType, form] of [...cases, ...(isLarge ? slowCases : [])]) {
   judges.test(
     `openssl, Java and GnuTLS open a PKCS#12 file in the ${form} form with a ${keyType} key and its complete chain`,
     async (t) => {

@@ -3,6 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { asUser, etcdctlFor } from '../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOr } from '../../support/size.js';
 
 /** A cluster that runs, and etcdctl with a kit of it. */
 async function live(t: ExecutionContext, engine: 'included' | 'etcd') {
@@ -32,7 +33,7 @@ const declared = `access:
     - { name: bot, roles: [writer], password: true }
 `;
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   judge('etcd', 'etcdctl').test(
     `access apply reconciles a running cluster with an access file: ${engine}`,
     async (t) => {
@@ -186,7 +187,7 @@ async function takesPasswords(t: ExecutionContext, cluster: TestCluster): Promis
   t.regex(readFileSync(cluster.at('access.html'), 'utf8'), /<th scope="col"><code>prefix \/app\/<\/code><\/th>/);
 }
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('included')) {
   judge(...(engine === 'etcd' ? ['etcd'] : [])).test(
     `access commands export and explain permissions, set passwords, and do not lock out the operator: ${engine}`,
     async (t) => {

@@ -1,14 +1,15 @@
 import test from 'ava';
 import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.js';
-import { discardData, engines, succeed } from '../../support/filled-clusters.js';
+import { discardData, succeed } from '../../support/filled-clusters.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
 
 const judges = judge('etcd', 'etcdctl');
 const denied = /permission denied/;
 
-for (const engine of engines) {
+for (const engine of enginesOr('included')) {
   judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));

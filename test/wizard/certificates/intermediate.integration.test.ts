@@ -2,10 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOr } from '../../support/size.js';
 
 const words = { QUORATE_CA_PASSPHRASE: 'correct horse' };
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   judge('etcd', 'etcdctl').serial(
     `members of the engine ${engine} run with an intermediate under a root whose key is elsewhere`,
     async (t) => {

@@ -11,6 +11,7 @@ import { appliedCluster, type TestCluster } from '../../support/local-cluster.js
 import { execute as run } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOr } from '../../support/size.js';
 import { until } from '../../support/wait.js';
 
 const surroundings = (dir: string) => ({
@@ -95,12 +96,10 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   );
 }
 
-judge('etcdctl').test('doctor accepts a healthy cluster, and detects each injected fault: the included store', (t) =>
-  checkOf(t, 'included'),
-);
-judge('etcd', 'etcdctl').test('doctor accepts a healthy cluster, and detects each injected fault: etcd', (t) =>
-  checkOf(t, 'etcd'),
-);
+for (const engine of enginesOr('included'))
+  judge('etcd', 'etcdctl').test(`doctor accepts a healthy cluster, and detects each injected fault: ${engine}`, (t) =>
+    checkOf(t, engine),
+  );
 
 test('doctor reports expired certificates and a missing CA certificate', async (t) => {
   const cluster = await appliedCluster(t, { now: new Date(Date.now() - 400 * 86_400_000) });

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
-import { quorate } from '../../support/quorate.js';
+import { runHere } from '../../support/quorate.js';
 
 // Endpoints that are no honest members: doctor ends, in time, and no terminal obeys what they say.
 
@@ -76,7 +76,7 @@ const strangers: readonly (readonly [what: string, calls: Readonly<Record<string
 for (const [what, calls, said] of strangers)
   test.serial(`doctor handles an endpoint ${what}`, async (t) => {
     const endpoint = await serving(t, calls);
-    const { code, stdout, stderr } = await quorate(['doctor', '--endpoints', endpoint]);
+    const { code, stdout, stderr } = await runHere(['doctor', '--endpoints', endpoint]);
     t.true(code === 1 || code === 2, `${code} ${stdout} ${stderr}`);
     t.regex(stdout + stderr, said);
     t.false(obeyed.test(stdout + stderr), JSON.stringify(stdout + stderr).slice(0, 2_000));
@@ -97,16 +97,16 @@ test('a cluster whose users take long to read is not reported as unreachable', a
       delay(2_500, etcdserverpb.AuthUserListResponse.encode({ users: ['ann'] }).finish()),
     '/etcdserverpb.Auth/UserGet': () => delay(2_500, new Uint8Array()).finally(() => usersRead++),
   });
-  const { stdout } = await quorate(['doctor', '--endpoints', endpoint]);
+  const { stdout } = await runHere(['doctor', '--endpoints', endpoint]);
   t.notRegex(stdout, /no response within/);
   t.is(usersRead, 1);
 });
 
 test('doctor reports the checks that it skipped', async (t) => {
-  const plain = await quorate(['doctor', '--endpoints', await serving(t, { [status]: says({}) })]);
+  const plain = await runHere(['doctor', '--endpoints', await serving(t, { [status]: says({}) })]);
   t.regex(plain.stdout, /error http:.*: connection without TLS\n/);
   t.regex(plain.stdout, /skipped http:.*: disk latency and quota \(metrics are not available\)\n/);
-  const tls = await quorate(['doctor', '--endpoints', 'https://127.0.0.1:9']);
+  const tls = await runHere(['doctor', '--endpoints', 'https://127.0.0.1:9']);
   t.regex(tls.stdout, /skipped https:.*: certificates and TLS settings .*\n {4}next: add --cacert /);
 });
 
@@ -114,14 +114,14 @@ test('members that are not contacted, and hashes that are not available, are nam
   const hidden = { ID: 9, name: 'hidden', clientURLs: ['http://0.0.0.0:9'] };
   const list: Answerer = async () => etcdserverpb.MemberListResponse.encode({ members: [hidden] }).finish();
   const calls = { [status]: says({}), [members]: list };
-  const { stdout } = await quorate(['doctor', '--endpoints', await serving(t, calls), await serving(t, calls)]);
+  const { stdout } = await runHere(['doctor', '--endpoints', await serving(t, calls), await serving(t, calls)]);
   t.regex(stdout, /skipped hidden: certificate, status and data/);
   t.regex(stdout, /skipped http.*, http.*: comparison of its data with the other members \(its hash is not/);
 });
 
 test('an unreachable endpoint is reported although another one responds', async (t) => {
   const endpoint = await serving(t, { [status]: says({}) });
-  const { code, stdout } = await quorate(['doctor', '--endpoints', endpoint, 'http://127.0.0.1:9']);
+  const { code, stdout } = await runHere(['doctor', '--endpoints', endpoint, 'http://127.0.0.1:9']);
   t.is(code, 1);
   t.regex(stdout, /error http:\/\/127\.0\.0\.1:9: ".*connection refused/);
 });
@@ -138,7 +138,7 @@ test("for a Kubernetes store, the hint adds the API server's user before enablin
     '/etcdserverpb.Auth/RoleList': none,
     '/etcdserverpb.Auth/UserList': none,
   });
-  const { stdout, stderr } = await quorate(['doctor', '--endpoints', endpoint]);
+  const { stdout, stderr } = await runHere(['doctor', '--endpoints', endpoint]);
   t.regex(
     stdout,
     /next: add user kube-apiserver-etcd-client with the role root.*; enabling auth locks out .*bootstrap/,

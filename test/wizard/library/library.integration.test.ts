@@ -5,11 +5,12 @@ import { asUser, etcdctlFor } from '../../support/etcdctl.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { execute } from '../../support/programs.js';
 import { judge } from '../../support/required-tools.js';
+import { enginesOr } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 
 const library = new URL('../../../bundle/index.js', import.meta.url);
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('included'))
   judge('etcd', 'etcdctl').test(`a program starts and changes a cluster, and prints nothing (${engine})`, async (t) => {
     const folder = await plannedCluster(t, { engine });
     const { dir } = folder;

@@ -8,11 +8,12 @@ import { matchesPattern } from '../../../wizard/portal/enrolment/token.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { portalHere } from './here.js';
 import { done, fails, fileOf, isRejected, writes } from './kits.js';
 import { tokenIssuer } from './token-issuer.js';
 
-for (const engine of ['included', 'etcd'] as const)
+for (const engine of enginesOr('included'))
   judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: a job gets a certificate for minutes, with a token that is meant for it`,
     async (t) => {

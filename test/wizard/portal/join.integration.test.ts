@@ -6,13 +6,14 @@ import { execute } from '../../support/programs.js';
 import { quorate } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 const joining = ({ home }: TestPortal, { link, code, name }: Invitation, folder = name) =>
   quorate(['join', link, '--code-env', 'CODE', '--out', join(home, folder)], '', { CODE: code });
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('included')) {
   judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: an invited user joins and renews, and can neither connect nor renew after removal`,
     async (t) => {

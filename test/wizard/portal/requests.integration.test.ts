@@ -8,6 +8,7 @@ import { browserWindow } from '../../support/chromium.js';
 import { rootClient } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { enginesOr } from '../../support/size.js';
 import { portalHere } from './here.js';
 import {
   done,
@@ -47,16 +48,15 @@ async function sendRequest(page: Page, url: string, name: string, reason: string
 }
 
 // nginx passes the path on unless its upstream ends with a slash.
-for (const [engine, slash] of [
-  ['included', '/'],
-  ['etcd', ''],
-] as const)
+const upstreamEnds = { included: '/', etcd: '' };
+
+for (const engine of enginesOr('etcd'))
   judge('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine === 'etcd' ? ['etcd'] : [])).serial(
     `${engine}: from a request to the first put in a browser, behind nginx under a path`,
     async (t) => {
       const here = await portalHere(t, {}, { engine });
       const { cluster } = here;
-      const { url } = await behindNginx(t, here.url + slash);
+      const { url } = await behindNginx(t, here.url + upstreamEnds[engine]);
       await here.configure({ requests, url });
       const restore = await snapshotOf(t, cluster);
       const window = await browserWindow(t);

@@ -27,9 +27,9 @@ test('init from a plan file, plan, apply and init again agree on one DIR', async
   t.is(init.code, 0, init.stderr);
   t.is(init.stdout, `quorate deploy --dir '${dir}'\n`);
   t.true(existsSync(join(dir, 'members/m1/etc/systemd/system/etcd.service')));
-  const plan = await quorate(['plan', '--dir', dir]);
+  const plan = await runHere(['plan', '--dir', dir]);
   t.deepEqual([plan.code, plan.stdout], [0, '']);
-  const apply = await quorate(['apply', '--dir', dir]);
+  const apply = await runHere(['apply', '--dir', dir]);
   t.is(apply.code, 0);
   t.regex(
     apply.stderr,
@@ -68,7 +68,7 @@ test('plan lists pending steps as text or JSON, and exits with 2', async (t) => 
   t.is(code, 2);
   t.regex(stdout, /^create +pki +key and certificate of demo CA\n/);
   t.regex(stderr, /^\d+ changes, 0 up to date; quorate apply --dir \S+ makes the changes\n$/);
-  const json = await quorate(['plan', '--json', '--dir', dir]);
+  const json = await runHere(['plan', '--json', '--dir', dir]);
   t.is(json.code, 2);
   const { steps } = JSON.parse(json.stdout);
   t.is(steps.length, stdout.trimEnd().split('\n').length);
@@ -80,7 +80,7 @@ test('a plan with mistakes is refused with all of them, and nothing is written',
   const dir = temporaryFolder(t);
   writeFileSync(join(dir, 'quorate.yaml'), systemdPlan.replace('10.0.0.1', '0.0.0.0').replace('[root]', '[rot]'));
   for (const command of ['plan', 'apply', 'init']) {
-    const { code, stdout, stderr } = await quorate([command, '--dir', dir]);
+    const { code, stdout, stderr } = await runHere([command, '--dir', dir]);
     t.is(code, 1);
     t.is(stdout, '');
     t.regex(stderr, /^error: .*quorate\.yaml:3:23: members\[0\]\.host: 0\.0\.0\.0 is not an address .*\nhint: /);
@@ -145,7 +145,7 @@ const findings: readonly (readonly [args: readonly string[], code: number, said:
 
 for (const [args, code, said] of findings) {
   test(`quorate ${args.join(' ')} exits with ${code} and explains the error`, async (t) => {
-    const ended = await quorate(args);
+    const ended = await runHere(args);
     t.is(ended.code, code);
     t.is(ended.stdout, '');
     t.regex(ended.stderr, said);
@@ -195,15 +195,15 @@ test('Ctrl-C stops apply with exit code 130, and the next run finishes', async (
     stderr,
     /^(\[\d+\/\d+\] .*\n)*stopped after \d+ of \d+ steps\nhint: run the same command again to continue\n$/,
   );
-  t.is((await quorate(['apply', '--dir', dir])).code, 0);
-  t.is((await quorate(['plan', '--dir', dir])).code, 0);
+  t.is((await runHere(['apply', '--dir', dir])).code, 0);
+  t.is((await runHere(['plan', '--dir', dir])).code, 0);
 });
 
 test('apply names a file that is in the place of a folder', async (t) => {
   const dir = temporaryFolder(t);
   writeFileSync(join(dir, 'quorate.yaml'), systemdPlan);
   writeFileSync(join(dir, 'users'), 'a file where a folder has to be');
-  const { code, stderr } = await quorate(['apply', '--dir', dir]);
+  const { code, stderr } = await runHere(['apply', '--dir', dir]);
   t.is(code, 1);
   t.regex(stderr, /^error: .*\/users.*\nhint: /);
 });
@@ -224,7 +224,7 @@ test('of 10,000 unknown roles, 50 are listed and the rest are counted', async (t
   const dir = temporaryFolder(t);
   const users = Array.from({ length: 10_000 }, (_, at) => `{ name: u${at}, roles: [wirter${at}] }`).join(', ');
   writeFileSync(join(dir, 'quorate.yaml'), systemdPlan.replace('{ name: ops, roles: [root] }', users));
-  const { stderr } = await quorate(['plan', '--dir', dir]);
+  const { stderr } = await runHere(['plan', '--dir', dir]);
   t.is(stderr.match(/unknown role/g)?.length, 50);
   t.regex(stderr, /\nand 9950 more\nerror: 10000 mistakes in /);
 });

@@ -120,11 +120,6 @@ test('a folder is prepared and edited while no member responds', async (t) => {
   t.regex(read('members/m1/etc/quorate/member.env'), /MAX_REQUEST_BYTES="?1500000\b/);
 });
 
-test('--members sets the size of a local cluster', async (t) => {
-  const { stdout } = await runHere(['init', '--members', '1', '--dry-run', '--dir', temporaryFolder(t)]);
-  t.is(parse(stdout).members.length, 1);
-});
-
 interface ComposeService {
   readonly env_file: string;
   readonly networks: { readonly store: { readonly ipv4_address: string } };

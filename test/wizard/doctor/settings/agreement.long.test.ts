@@ -1,6 +1,6 @@
 import { sized, testSeed } from '../../../support/size.js';
 import { compareWithEtcd, withEtcd } from './agreement.js';
 
-withEtcd.test('doctor agrees with etcd on more configurations', (t) =>
-  compareWithEtcd(t, sized(54, 200), testSeed + 1),
+withEtcd.test('doctor agrees with etcd on whether it starts and who can read, in every format', (t) =>
+  compareWithEtcd(t, sized(54, 200), testSeed),
 );

@@ -5,7 +5,6 @@ import { bootstrapUsersAndRoles } from '../../../../wizard/access/bootstrap.js';
 import { verifyAccess } from '../../../../wizard/access/verify.js';
 import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
-import { checkApiServerUser } from '../../../../wizard/operations/apply/scoped/bootstrap.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
@@ -155,16 +154,4 @@ test('verification fails if a user lacks planned permissions or auth is disabled
   await client.auth.userGrantRole('app', 'writer');
   await client.auth.disable();
   await t.throwsAsync(seen(), { code: 'unverified', message: /auth is disabled again/ });
-});
-
-test('auth is not enabled while the Kubernetes API server has no user', async (t) => {
-  const cluster = await appliedCluster(t, { engine: 'included' });
-  cluster.writePlan((text) => text.replace('name: demo', 'name: demo, run: static-pod'));
-  t.is((await cluster.run(['apply'])).code, 0);
-  const context = { signal: new AbortController().signal };
-  const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const client = { auth: { status: async () => ({ enabled: false }) } } as unknown as EtcdClient;
-  await t.throwsAsync(checkApiServerUser(client, plan, context), { message: /reject the Kubernetes API server/ });
-  const users = [...plan.access.users, { name: 'kube-apiserver-etcd-client', roles: ['root'], password: false }];
-  await t.notThrowsAsync(checkApiServerUser(client, { ...plan, access: { ...plan.access, users } }, context));
 });

@@ -3,13 +3,14 @@ import { isAllowed } from '../../../support/etcdctl.js';
 import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
+import { enginesOr } from '../../../support/size.js';
 import { eventually } from '../../../support/wait.js';
 import { done, fails, jsonOf, snapshotOf } from '../../portal/kits.js';
 
 const allows = ({ at }: TestCluster, user: string, command: string): Promise<boolean> =>
   isAllowed({ kit: { folder: at(`users/${user}`), name: user } }, ...command.split(' '));
 
-for (const engine of ['included', 'etcd'] as const) {
+for (const engine of enginesOr('etcd')) {
   const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
   test(`${engine}: roles are changed in plan and store together, and nothing else is`, async (t) => {

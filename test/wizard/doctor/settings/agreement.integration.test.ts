@@ -1,5 +1,0 @@
-import { compareWithEtcd, withEtcd } from './agreement.js';
-
-withEtcd.test('doctor agrees with etcd on whether it starts and who can read, in every format', (t) =>
-  compareWithEtcd(t, 27, 1),
-);
