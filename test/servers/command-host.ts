@@ -4,6 +4,7 @@ import { runHere } from '../support/quorate.js';
 process.on(
   'message',
   async ({ id, args, environment }: { id: string; args: string[]; environment: NodeJS.ProcessEnv }) => {
+    for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
     Object.assign(process.env, environment);
     process.send?.({ id, output: await runHere(args, 0, environment) });
   },

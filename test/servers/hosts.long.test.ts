@@ -3,7 +3,7 @@ import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
 import { enginesOr } from '../support/size.js';
-import { adminOf, programOf } from './quorate.js';
+import { adminAt, adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 
 /** Loses the connection to h2 in the step that the file `step` names: the host gets the beginning of the input, and no answer comes back. */
@@ -30,7 +30,7 @@ for (const engine of enginesOr('etcd')) {
       await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
       const admin: Servers<3>['admin'] = (...words) =>
         booted.admin('env', `PATH=${bin}${delimiter}${process.env.PATH}`, ...words);
-      const { dir, quorate, done } = await adminOf(t, { ...booted, admin }, engine);
+      const { dir, quorate, done } = adminAt(t, { admin }, (await adminOf(t, booted, engine)).dir);
       const deployLosing = async (steps: readonly string[], ...words: readonly string[]): Promise<void> => {
         for (const step of steps) {
           await writeFile(join(bin, 'step'), step);

@@ -9,6 +9,7 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { isLarge } from '../support/size.js';
 import type { Servers } from './servers.js';
 
 interface Output {
@@ -72,9 +73,11 @@ access:
   return made;
 }
 
-/** A folder of the admin's machine, without a plan. */
-export const adminIn = async (t: ExecutionContext, servers: Pick<Servers<0>, 'admin'>): Promise<Admin> =>
-  adminAt(t, servers, temporaryFolder(t));
+/** A folder of the admin's machine, without a plan. Its commands share a process, except in a large run. */
+export async function adminIn(t: ExecutionContext, machine: AdminMachine): Promise<Admin> {
+  const needsHost = machine.runCommand === undefined && !isLarge;
+  return adminAt(t, needsHost ? withCommandHost(t, machine) : machine, temporaryFolder(t));
+}
 
 /** @param bin the release of Quorate to run */
 export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine, dir: string, bin = main): Admin {
