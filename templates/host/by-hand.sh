@@ -1,7 +1,8 @@
-# Reports work by hand that the digests of the files do not show. It prints three kinds of facts:
+# Reports work by hand that the digests of the files do not show. It prints these facts:
 #   defect PATH WHAT    installing that file again repairs it
+#   data-owner other    starting the member repairs it
 #   restart settings    restarting the member repairs it
-#   override PATH, untried PATH    a drop-in, which is the administrator's to change
+#   override UNIT PATH, untried UNIT PATH    a drop-in, which is the administrator's to change
 
 # Only these variables may differ between a running member and its settings.
 first_start_variables='^ETCD_(INITIAL_CLUSTER|INITIAL_CLUSTER_STATE|FORCE_NEW_CLUSTER|UNSUPPORTED_ARCH)='
@@ -93,9 +94,13 @@ overrides_plan() {
 drop_in_facts() {
   started=$(property ExecMainStartTimestamp "$1")
   drop_ins "$1" | while read -r path; do
-    if overrides_plan "$path"; then echo "override $path"
-    elif [ -n "$started" ] && [ "$(stat -c %Z "$path")" -gt "$(date -d "$started" +%s)" ]; then echo "untried $path"
+    if overrides_plan "$path"; then echo "override $1 $path"
+    elif [ -n "$started" ] && [ "$(stat -c %Z "$path")" -gt "$(date -d "$started" +%s)" ]; then echo "untried $1 $path"
     fi
+  done
+  # Those for all services may be generated at every reload, so their age means nothing.
+  for path in "$units"/service.d/*.conf /run/systemd/system/service.d/*.conf; do
+    if [ -e "$path" ] && overrides_plan "$path"; then echo "override $1 $path"; fi
   done
 }
 
@@ -109,6 +114,7 @@ running_member_facts() {
 
 by_hand_facts() {
   has_member || return 0
+  can_open_its_data || echo "data-owner other"
   permission_defects
   timer_defects
   boot_defect "$portal.service"

@@ -62,13 +62,14 @@ receive() {
 # shared folders, and leave files missing for a moment. So all files are first copied beside their targets, and then renamed.
 install_tree() {
   tree=$(mktemp -d /run/.quorate-XXXXXX)
-  trap 'rm -rf "$received" "$tree"' EXIT
+  trap 'rm -rf "${received:-}" "$tree"' EXIT
   tar -xpof "$1" -C "$tree"
   private_folder "$etc"
   paths=$(cd "$tree" && find . -type f | cut -c 2- | sort)
   for path in $paths; do
     case $path in "$etc"/*) mkdir -p "${path%/*}" ;; *) public_folder "${path%/*}" ;; esac
     cp -p "$tree$path" "$(staged "$path")"
+    touch "$(staged "$path")"
     sync "$(staged "$path")"
   done
   for path in $paths; do mv -f "$(staged "$path")" "$path"; done
@@ -90,24 +91,22 @@ upload_release() {
 upload_files() {
   receive "$1" /run
   shift
+  case " $* " in *" settings "*) save_settings ;; esac
   for scope in "$@"; do require_restart "$scope"; done
   if [ ! -e "$etc/ca.crt" ]; then private_folder "$etc"; : >"$unstarted"; fi
   install_files "$received"
 }
 
-# The member is healthy: its previous release is no longer needed for a rollback.
-confirm() {
-  forget_previous
-  [ -z "$(used_data)" ] || rm -f "$unstarted"
-}
-
-# For installers, which can't ask the cluster whether the member has started.
-await_data() {
-  for _ in $(seq 20); do
-    [ -z "$(used_data)" ] || return 0
+# For installers, which can't ask the cluster: fails unless the member listens and has data within $1 seconds.
+await_member() {
+  deadline=$(($(date +%s) + $1))
+  until is_listening && has_raft_log; do
+    if keeps_exiting || [ "$(date +%s)" -ge $deadline ]; then return 1; fi
     sleep 0.5
   done
 }
+
+keeps_exiting() { process | grep -qE '^(crashes ([3-9]|..)|unit-state failed)'; }
 
 # For installers. After an upgrade: fails unless the member listens for 5 s in a row within $1 seconds.
 await_upgrade() {
@@ -116,24 +115,24 @@ await_upgrade() {
   for _ in $(seq "$1"); do
     if owns_port "$port"; then stable=$((stable + 1)); else stable=0; fi
     [ $stable -lt 5 ] || return 0
-    if process | grep -qE '^crashes ([3-9]|..)'; then break; fi
+    if keeps_exiting; then break; fi
     sleep 1
   done
-  log 10 >&2
   return 1
 }
 
 run_action() {
   case $action in
-    log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_data) "$action" "$@" ;;
+    log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_member) "$action" "$@" ;;
+    await_started | await_portal | has_exited | has_bad_settings | lost_data) "$action" ;;
     lease | end_lease | copy_header | free_kilobytes | list_backups | send_backup) "$action" "$@" ;;
-    foreign_process | foreign_unit | foreign_file | can_ask | ask_member | owns_port) "$action" "$@" ;;
+    foreign_process | foreign_unit | foreign_file | can_ask | ask_member | is_listening) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files | take_over | receive_data | store_copy) "$action" "$@" ;;
     inspect | set_new_cluster | set_initial_cluster | switch_release | roll_back | confirm | stop) lock; "$action" "$@" ;;
     start_portal | remove_portal | remove_upkeep | remove_tools) lock; "$action" ;;
     retire_data | retire_member | archive_data | use_data | send_data | patch_log | start_alone | remove | remove_data) lock; "$action" "$@" ;;
-    start | restart) lock; start "$action"; rm -f "$due" "$left" "$left".* ;;
+    start | restart) lock; link_data; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;
   esac
 }

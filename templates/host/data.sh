@@ -9,6 +9,29 @@ data_except() {
 # Without what was moved aside.
 used_data() { data_except 'retired-.*|restored'; }
 
+# Points to the member's Raft log once it has one. The unit and the pod do not start while the link dangles, as when a disk is
+# not mounted: the member would create a new, empty cluster. Before that, the kubelet creates an empty folder in its place.
+data_link=$etc/.data
+if [ "$command" = etcd ]; then raft_log=$data/member/wal; else raft_log=$data/log; fi
+
+has_raft_log() { [ -d "$raft_log" ]; }
+
+unlink_data() { [ ! -L "$data_link" ] || rm "$data_link"; }
+
+# A member that joins a cluster begins without data, and can't create a new one.
+link_data() {
+  if has_raft_log; then
+    [ "$(readlink "$data_link")" != "$raft_log" ] || return 0
+    [ -L "$data_link" ] || rm -rf "$data_link"
+    ln -sfn "$raft_log" "$data_link"
+    sync "$etc"
+  elif next_settings | grep -qE '^ETCD_INITIAL_CLUSTER_STATE="?existing'; then unlink_data
+  fi
+}
+
+# The folder whose absence keeps the member from starting, if there is one.
+lost_data() { [ -e "$data_link" ] || readlink "$data_link" || true; }
+
 # Moves the data aside. It stays in the same folder, which may be a disk of its own.
 archive_data() {
   [ -n "$(used_data)" ] || [ -e "$data/default" ] || return 0
@@ -31,7 +54,7 @@ retire_member() {
 }
 
 # Lets the member found a cluster, where its settings say that it joins one.
-set_new_cluster() { set_setting ETCD_INITIAL_CLUSTER_STATE new; }
+set_new_cluster() { set_setting ETCD_INITIAL_CLUSTER_STATE new; unlink_data; }
 
 # etcd joins a cluster only if this list is exactly the cluster's.
 set_initial_cluster() { set_setting ETCD_INITIAL_CLUSTER "\"$1\""; }

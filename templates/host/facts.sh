@@ -21,14 +21,14 @@ inspect() {
   text_fact "$etc/portal/portal.json"
   # Only the recipients of backups: the backup command may contain a secret.
   [ ! -r "$etc/upkeep.json" ] || echo "text $etc/upkeep.json $(sed -n '/^ *"age1/p' "$etc/upkeep.json" | base64 | tr -d '\n')"
-  # The settings of a member that is there come last, and count.
-  [ ! -r "$left" ] || sed 's/^/setting /' "$left"
+  [ ! -r "$left" ] || [ -n "$(installed_settings)" ] || sed 's/^/setting /' "$left"
   runtime_facts
   process
   listening_sockets | sed 's/^/port /'
   identify
   if [ ! -e "$unstarted" ] && is_enabled; then echo "started before"; fi
   if is_upgrading; then echo "upgrade unconfirmed"; fi
+  if [ -e "$saved_settings" ] || [ ! -L "$data_link" ]; then echo "start unconfirmed"; fi
 }
 
 # The mean time of a write that waits for the disk, in microseconds. Nothing if it can't be measured.
@@ -39,11 +39,17 @@ sync_time() {
   rm -f "$probe"
 }
 
+# Without loopback and link-local addresses. Nothing if they can't be listed.
+address_facts() {
+  ip -o address 2>/dev/null | awk '
+    $3 ~ /^inet/ && $4 !~ /^(127[.]|::1\/|fe80)/ {sub(/\/.*/, "", $4); print "address", $4; found = 1}
+    END {if (NR > 0 && !found) print "address none"}'
+}
+
 # What preflight checks. Only shell built-ins are used until the tools are known to be there.
 probe_host() {
-  for tool in awk base64 cut find flock grep gzip mktemp sed seq sha256sum tar tr $(runtime_tools); do
-    has_command "$tool" || echo "missing $tool"
-  done
+  # shellcheck disable=SC2046
+  for each in $(missing_tools $(runtime_tools)); do echo "missing $each"; done
   place=$(nearest_folder "$data")
   echo "clock $(($(microseconds) / 1000))"
   echo "free $(free_kilobytes)"
@@ -53,7 +59,7 @@ probe_host() {
   for each in /var/tmp $(release_folders); do [ -w "$(nearest_folder "$each")" ] || echo "read-only-release $each"; done
   getconf GNU_LIBC_VERSION 2>/dev/null | sed 's/^glibc/libc/'
   ldconfig -p 2>/dev/null | awk '/=>/ {print "library", $1}'
-  ip -o address 2>/dev/null | awk '$3 ~ /^inet/ {sub(/\/.*/, "", $4); print "address", $4}'
+  address_facts
   other_ports | sed 's/^/other-port /'
   [ "$run" != systemd ] || other_store | sed 's/^/other-store /'
 }

@@ -4,7 +4,9 @@ ask_member() { host ask_member "$(value health-port)" "$1"; }
 
 is_healthy() { ask_member /health | grep -q '^HTTP/1.. 200 '; }
 
-is_listening() { host owns_port "$(value port)"; }
+has_leader() { ask_member /metrics | grep -qx 'etcd_server_has_leader 1'; }
+
+is_running() { has "owner-state installed" && host is_listening; }
 
 has_pending_restart() { has "restart .*" || has "upgrade unconfirmed"; }
 
@@ -31,35 +33,23 @@ check_quorum() {
     "start the members that quorate status reports as down. To accept the outage, add --ignore-quorum"
 }
 
-# Only the settings and the unit: a rollback must not undo a revocation or a renewal.
-save_settings() {
-  # shellcheck disable=SC2046 # The paths have no spaces.
-  tar -cf "$files/previous.tar" -C / $(value settings-file | cut -c 2-) 2>/dev/null || rm -f "$files/previous.tar"
-}
-
-has_exited() { host process | grep -qE '^(crashes [1-9]|unit-state failed)'; }
-
-await_health() {
-  deadline=$(($(date +%s) + $1))
-  until is_healthy; do
-    if has_exited || [ "$(date +%s)" -ge $deadline ]; then return 1; fi
+# Waits up to $2 seconds until the command $1 succeeds.
+await() {
+  deadline=$(($(date +%s) + $2))
+  until "$1"; do
+    if host has_exited || [ "$(date +%s)" -ge $deadline ]; then return 1; fi
     sleep 0.5
   done
 }
 
-# A member that runs keeps its new settings, since it may only be waiting for its peers to get them too.
-has_bad_settings() { [ -e "$files/previous.tar" ] && { has_exited || ! is_listening; }; }
-
 give_up() {
   host log 10 >&2
   if has "upgrade unconfirmed"; then
-    if has_bad_settings; then send upload_files previous.tar; fi
     host roll_back
     echo "error: the member failed with the new release, and was restarted with its previous one" >&2
-  elif has_bad_settings; then
-    send upload_files previous.tar
-    host restart
-    if await_health "$(value start-seconds)"; then state="is healthy again"; else state="is not healthy yet"; fi
+  elif host has_bad_settings; then
+    host roll_back
+    if await is_healthy "$(value start-seconds)"; then state="is healthy again"; else state="is not healthy yet"; fi
     echo "error: $member did not start with the new settings; its log is above. The change was rolled back, and $member $state" >&2
     echo "hint: correct the plan, and write the installers again before you change another host" >&2
   else printf 'error: %s is not healthy; its log is above\nhint: repair it before you change another host\n' "$member" >&2
@@ -68,11 +58,17 @@ give_up() {
 }
 
 # A member that was healthy has to be so again, so that the next host can follow. Others may still wait for their peers.
-restart_member() {
-  if has "state active"; then echo "restarting $member"; fi
-  { host restart && host await_upgrade "$(value start-seconds)"; } || give_up
-  host await_data
-  if $was_healthy; then await_health "$(value start-seconds)" || give_up
-  elif ! await_health 5 && has_exited; then give_up
+await_recovery() {
+  if $was_healthy; then await is_healthy "$1" || return 1
+  elif [ "$(value host | wc -l)" -eq 1 ] && host can_ask; then await has_leader "$1" || return 1
   fi
+  if await is_healthy 5; then host await_started
+  elif host has_exited; then return 1
+  fi
+}
+
+restart_member() {
+  if has "state activ.*"; then echo "restarting $member"; fi
+  seconds=$(value start-seconds)
+  { host restart && host await_member "$seconds" && host await_upgrade "$seconds" && await_recovery "$seconds"; } || give_up
 }

@@ -17,10 +17,15 @@ case "$*" in
   *) echo "usage: sh $0 [--uninstall [--data] | --replace-ca | [--recover] [--ignore-quorum]]" >&2; exit 2 ;;
 esac
 [ "$(id -u)" = 0 ] || { echo "run it as root" >&2; exit 1; }
+refuse() { printf 'error: %s; nothing was changed\nhint: %s\n' "$1" "$2" >&2; exit 1; }
+. ./tools.sh
+missing=
+for tool in $(missing_tools tail); do missing=${missing:+$missing, }$tool; done
+[ -z "$missing" ] || refuse "these commands are missing: $missing" "install them"
 files=$(mktemp -d)
 trap 'rm -rf "$files"' EXIT
 tail -n "+$(awk '$0 == "# ARCHIVE" {print NR + 1; exit}' "$0")" "$0" | tar -xf - -C "$files" 2>/dev/null || true
-[ -e "$files/end" ] || { echo "error: this script is incomplete; copy it again, as a binary file" >&2; exit 1; }
+[ -e "$files/end" ] || { echo "error: this script is incomplete; copy it again, as a binary file, or free some space in ${files%/*}" >&2; exit 1; }
 
 value() { sed -n "s/^$1 //p" "$files/values"; }
 member=$(value member) data=$(value data) release=$(value release)
@@ -28,7 +33,6 @@ host() { sh "$files/host.sh" "$(value command)" "$(value suffix)" "$data" "$memb
 has() { grep -qx "$1" "$files/facts"; }
 fact() { sed -n "s/^$1 //p" "$files/facts"; }
 inspect() { host inspect >"$files/facts"; }
-refuse() { printf 'error: %s; nothing was changed\nhint: %s\n' "$1" "$2" >&2; exit 1; }
 
 refuse_outdated() {
   refuse "this script is outdated: $1" "write the script from the newest copy of the cluster's folder. If that is lost: copy $(value crl) \
@@ -98,19 +102,30 @@ check_address() {
   for other in $(value host | cut -d ' ' -f 1); do
     ! is_own "$(value "host $other")" || refuse "this is the host of $other, not of $member" "run install-$other.sh here"
   done
-  [ -z "$listen" ] || refuse "$member listens on $listen, which is not an address of this host" \
-    "run it on the host of $member. Behind NAT, set listen of $member in the plan to an address of that host"
 }
 
-# Each requirement has four lines: wizard/runtime/hosts/requirements.ts.
-check_requirements() {
-  host probe_host >"$files/probe"
-  while read -r violation && read -r severity && read -r what && read -r hint; do
-    grep -qxF "$violation" "$files/probe" || continue
-    [ "$severity" = warning ] || refuse "$what" "$hint"
-    echo "warning: $what" >&2
-  done <"$files/requirements"
+. ./requirements.sh
+
+# Adds what deploy learns from its own clock and from the other members.
+host_report() {
+  cat "$files/facts"
+  host probe_host
+  echo "behind $(($(value written-at) - $(date +%s)))"
+  ask_member /metrics | sed -n 's/^etcd_cluster_version{cluster_version="\([0-9]*[.][0-9]*\).*} 1$/running \1/p'
 }
+
+# Like deploy --certificates, it lets nothing keep a revocation from a running member that needs no restart.
+check_requirements() {
+  host_report >"$files/report"
+  find_violations "$files/requirements" "$files/report" >"$files/violations"
+  if grep '^error' "$files/violations" >"$files/errors" && ! { is_running && has "data .*" && ! needs_restart; }; then
+    echo "error: $member can't run on this host; nothing was changed:"
+    cut -f 2 "$files/errors" | sed 's/^/  /'
+    cut -f 3 "$files/errors" | uniq | sed -n 's/^./hint: &/p'
+    exit 1
+  fi
+  cut -f 2 "$files/violations" | sed 's/^/warning: /'
+} >&2
 
 has_release() { grep -qxF "program $release" "$files/facts" || grep -qF "program $release/" "$files/facts"; }
 
@@ -161,8 +176,12 @@ install_files() {
 
 report() {
   inspect
-  fact override | sed 's/.*/warning: the drop-in & overrides the plan; move its settings to the plan/' >&2
-  fact untried | sed 's/.*/warning: not verified that its unit starts with the drop-in &; restart that unit/' >&2
+  fact override | while read -r _ path; do
+    echo "warning: the drop-in $path overrides the plan; move its settings to the plan. Instead of ExecStart=, deploy that program" >&2
+  done
+  fact untried | while read -r unit path; do
+    echo "warning: not verified that its unit starts with the drop-in $path: systemctl restart $unit" >&2
+  done
   fact disabled | sed 's/.*/warning: & does not start at boot: systemctl enable &/' >&2
   for path in $(changed_files); do
     echo "error: $path $(grep -F "defect $path " "$files/facts" | cut -d ' ' -f 3- | head -n 1 | grep . || echo "was not installed")" >&2
@@ -171,15 +190,14 @@ report() {
   value started
   if ! host can_ask; then echo "not verified that $member is healthy, because this host has no bash: run quorate status"
   elif is_healthy; then echo "$member is healthy"
+  elif has_leader; then echo "$member runs, but is not healthy: $(ask_member /health | tail -n 1); run quorate status"
   else echo "$member is not healthy yet: it waits for its peers. A new cluster needs all members, with their peer ports open"
   fi
 }
 
 inspect
 if ! has "owner-state .*"; then
-  # Before the advice to move data away, which a running etcd may be using.
-  if has "data .*" && [ "$option" != --uninstall ]; then check_requirements; fi
-  if has "data .*"; then refuse "$data has data of another installation" "move it away first"; fi
+  if has "data .*" && [ "$option" = --uninstall ]; then refuse "$data has data of another installation" "move it away first"; fi
 elif [ "$option" = --uninstall ] || ! has "owner-state archived"; then
   check_owner
 fi
@@ -191,26 +209,20 @@ if [ "$option" = --uninstall ]; then
   exit
 fi
 
+mkdir "$files/tree"
+tar -xpf "$files/tree.tar" -C "$files/tree"
 check_address
 check_requirements
 # A member that joins can't begin an empty store.
 if [ "$(value joins)" != true ] && has "started before" && ! has "data .*"; then
   refuse "the data of $member is gone: $data is empty" \
-    "quorate member replace $member, or restore a snapshot; for an empty cluster: sh $0 --uninstall"
+    "mount its disk. If the data is lost: quorate member replace $member, or restore a snapshot; for an empty cluster: sh $0 --uninstall"
 fi
-[ -n "$release" ] || has "program ..*" ||
-  refuse "this host has no etcd" "write this script again with --etcd VERSION or --etcd FILE, in the version of the other members"
 
 # With another CA, it can't be healthy before most other members have that one too.
 if [ "$option" != --replace-ca ] && is_healthy; then was_healthy=true; else was_healthy=false; fi
 restart=false
-mkdir "$files/tree"
-tar -xpf "$files/tree.tar" -C "$files/tree"
-
-if [ "$option" != --replace-ca ] && has "owner-state installed" && is_listening; then
-  if needs_restart && ! $ignores_quorum; then check_quorum; fi
-  if differs settings-file; then save_settings; fi
-fi
+if [ "$option" != --replace-ca ] && ! $ignores_quorum && is_running && needs_restart; then check_quorum; fi
 
 if lacks_release; then install_release; fi
 [ ! -e "$files/tools" ] || has "tools-release $(value tools)" || send upload_tools tools "$(value tools)"
@@ -219,11 +231,14 @@ if [ "$(value portal)" != true ] && has "file .*-portal.service"; then host remo
 if [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; then host remove_upkeep; fi
 install_files
 inspect
-if $restart || ! has "state active" || has_pending_restart; then restart_member
+if $restart || ! is_running || has_pending_restart; then restart_member
 else echo "$member needs no restart"
 fi
 host confirm
-[ "$(value portal)" != true ] || host start_portal
+if [ "$(value portal)" = true ]; then
+  host start_portal
+  host await_portal || { echo "error: $member is installed, but its portal is not running" >&2; exit 1; }
+fi
 report
 exit
 # ARCHIVE

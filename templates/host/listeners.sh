@@ -16,16 +16,21 @@ listeners() {
     while read -r hex inode; do echo "$((0x$hex)) $inode"; done
 }
 
-# The ports of the member's unit or pod. Without CAP_SYS_PTRACE, as in some containers, root can't read another user's
-# descriptors; all ports count as the member's then.
-own_ports() {
-  pids=$(member_pids)
+# The ports of the processes $1. Without CAP_SYS_PTRACE, as in some containers, root can't read another user's
+# descriptors; all ports count as theirs then.
+ports_of() {
+  pids=$1
   [ -n "$pids" ] || return 0
   descriptors=$(for pid in $pids; do ls -l "/proc/$pid/fd" 2>&1 || true; done)
   listeners | while read -r number inode; do
     case $descriptors in *"socket:[$inode]"* | *"Permission denied"*) echo "$number" ;; esac
   done
 }
+
+own_ports() { ports_of "$(member_pids)"; }
+
+# At any port: without a quorum, the included store listens only for its peers.
+is_listening() { [ -n "$(own_ports)" ]; }
 
 owns_port() { own_ports | grep -qx "$1"; }
 

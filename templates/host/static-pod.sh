@@ -12,18 +12,26 @@ repository=localhost/$prefix
 uploaded_image=/var/lib/$prefix-image.tar
 # While an upgrade is unconfirmed: the manifest that ran before it, and the name of its image if that was uploaded.
 previous=$ready/.previous
+# The log files that existed when the member was last started on request.
+earlier_logs=$ready/.logs
 # The kubelet appends the node's name.
 pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
 . ./pods.sh
+. ./tools.sh
 . ./facts.sh
 . ./listeners.sh
 . ./data.sh
+. ./rollback.sh
 . ./owner.sh
 . ./dir-copy.sh
 
 runtime_tools() { echo xargs; }
 
 release_folders() { echo /var/lib; }
+
+start_files() { echo "$uploaded_manifest"; }
+
+next_settings() { pod_settings "$uploaded_manifest"; }
 
 member_pids() { grep -lsF "ETCD_PEER_CERT_FILE=$etc/peer.crt" /proc/[0-9]*/environ | cut -d / -f 3; }
 
@@ -38,7 +46,7 @@ tag_in() { sed 's/@.*//' "$1" 2>/dev/null || true; }
 image_of() { sed -n 's/^ *image: //p' "$1" | tr -d '"'; }
 
 # The members that a cluster began with matter only at a member's first start.
-without_initial_cluster() { awk '/- name: ETCD_INITIAL_CLUSTER(_STATE)?$/ {getline; next} {print}' "$1"; }
+without_initial_cluster() { awk '/^#/ {next} /- name: ETCD_INITIAL_CLUSTER(_STATE)?$/ {getline; next} {print}' "$1"; }
 
 runtime_facts() {
   if grep -qsx kubelet /proc/[0-9]*/comm; then echo "kubelet runs"; fi
@@ -58,18 +66,30 @@ runtime_facts() {
   file_facts "$uploaded_manifest"
   text_fact "$uploaded_manifest"
   image=$(image_of "$manifest")
+  echo "${image%@*}" | sed -nE 's,.*:v?([0-9]+[.][0-9]+[.][0-9]+)[^/]*$,version \1,p'
   case $image in
     "$repository":*) if [ -e "$ready/image" ] && images | grep -qxF "$(tag_in "$ready/image")"; then echo "program $(cat "$ready/image")"; fi ;;
     *) echo "program $image" ;;
   esac
 }
 
-# The newest log file. The kubelet begins one for each start of the container.
-log_file() {
-  find "/var/log/pods/kube-system_$pod"-*/"$command" -name '*.log' -exec ls -tr {} + 2>/dev/null | tail -n 1
+# Oldest first. The kubelet begins one for each start of the container, and numbers them: 0.log, 1.log.
+log_files() { find "/var/log/pods/kube-system_$pod"-*/"$command" -name '*.log' -exec ls -tr {} + 2>/dev/null || true; }
+
+log_file() { log_files | tail -n 1; }
+
+process() {
+  newest=$(log_file)
+  echo "invocation $newest"
+  [ -n "$newest" ] && [ -e "$earlier_logs" ] || return 0
+  # The numbers continue if the same manifest has run before.
+  last=$(grep -F "${newest%/*}/" "$earlier_logs" | sed 's,.*/,,; s/[.]log$//' | tail -n 1)
+  restarts=$(($(basename "$newest" .log) - ${last:--1} - 1))
+  [ $restarts -le 0 ] || echo "crashes $restarts"
 }
 
-process() { echo "invocation $(log_file)"; }
+# Unlike a unit, a pod has no steps after the start of its process.
+await_started() { :; }
 
 log() { log_file | xargs -r tail -n "${1:-10}"; }
 
@@ -112,16 +132,12 @@ switch_release() {
   rm "$uploaded_image"
 }
 
-# Restarts the member with its previous manifest and image.
-roll_back() {
-  is_upgrading || fail "there is no previous release"
+restore_release() {
   if [ -e "$previous/image" ]; then
     tag "$repository:previous" "$(tag_in "$previous/image")"
     cp "$previous/image" "$ready/image"
   fi
   cp "$previous/manifest" "$uploaded_manifest"
-  start restart
-  rm -rf "$previous" "$due"
 }
 
 install_files() { install_tree "$1"; }
@@ -130,6 +146,7 @@ set_setting() { sed -i "/name: $1\$/ { n; s|value: .*|value: $2|; }" "$uploaded_
 
 start() {
   [ "$1" = start ] || stop
+  log_files >"$earlier_logs"
   public_folder "$(dirname "$active_manifest")"
   cp "$uploaded_manifest" "$(staged "$active_manifest")"
   mv "$(staged "$active_manifest")" "$active_manifest"

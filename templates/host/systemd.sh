@@ -11,10 +11,12 @@ tools=/opt/$prefix-tools
 if [ -z "$suffix" ]; then bin=/usr/local/bin; else bin=/opt/$unit/bin; fi
 # While an upgrade is unconfirmed: the commands in $bin as they were before it.
 previous=/opt/$unit/.previous
+. ./tools.sh
 . ./facts.sh
 . ./listeners.sh
 . ./by-hand.sh
 . ./data.sh
+. ./rollback.sh
 . ./owner.sh
 . ./dir-copy.sh
 . ./backups.sh
@@ -26,8 +28,14 @@ release_folders() { echo "/opt/$unit $bin"; }
 
 main_pid() { systemctl show --value --property=MainPID "$unit"; }
 
-member_pids() {
-  group=$(property ControlGroup "$unit")
+start_files() { printf '%s\n' "$etc/member.env" "$units/$unit.service"; }
+
+next_settings() { cat "$etc/member.env"; }
+
+member_pids() { unit_pids "$unit"; }
+
+unit_pids() {
+  group=$(property ControlGroup "$1")
   [ -z "$group" ] || grep -lsF "$group" /proc/[0-9]*/cgroup | cut -d / -f 3
 }
 
@@ -108,9 +116,8 @@ switch_release() {
   systemctl try-restart "$portal" 2>/dev/null || true
 }
 
-# Restarts the member with its previous release. An empty file stands for a command that did not exist.
-roll_back() {
-  is_upgrading || fail "there is no previous release"
+# An empty file stands for a command that did not exist.
+restore_release() {
   for each in $(commands_of "$previous"); do
     rm -f "$bin/$each.new"
     if [ -s "$previous/bin/$each" ]; then
@@ -120,8 +127,6 @@ roll_back() {
     fi
   done
   systemctl try-restart "$portal" 2>/dev/null || true
-  start restart
-  rm -rf "$previous" "$due"
 }
 
 was_installed() { echo "$paths" | grep -qE "$1"; }
@@ -176,6 +181,21 @@ start_portal() {
   systemctl enable --quiet --now "$portal"
 }
 
+await_portal() {
+  deadline=$(($(date +%s) + 40))
+  while [ "$(date +%s)" -lt $deadline ] && [ "$(property NRestarts "$portal")" -lt 3 ]; do
+    [ -z "$(ports_of "$(unit_pids "$portal")")" ] || return 0
+    sleep 0.5
+  done
+  journalctl --unit="$portal" --lines=10 --no-pager --output=cat >&2 || true
+  for path in $(property DropInPaths "$portal"); do
+    if grep -qx ' *LoadCredential *= *' "$path"; then
+      fail "the portal does not start, because $path empties its LoadCredential=. To exempt it, create the empty file $units/$portal.service.d/${path##*/}, and run systemctl daemon-reload"
+    fi
+  done
+  fail "the portal does not start; systemctl status $portal shows its log and its drop-ins"
+}
+
 remove_portal() {
   systemctl disable --quiet --now "$portal" 2>/dev/null || true
   rm -rf "$units/$portal.service" "$etc/portal" "/opt/${portal:?}"
@@ -219,11 +239,35 @@ start_alone() {
   start restart
 }
 
+# Returns once the member has a process. Its unit may be "activating" until there is a quorum, which needs the next hosts.
 launch() {
   systemctl enable --quiet "$unit"
   # Also resets the count of restarts, so that exits with earlier settings are not blamed on this start.
   systemctl reset-failed "$unit" 2>/dev/null || true
-  systemctl "$1" "$unit" || { log 10 >&2; exit 1; }
+  if [ "$1" = start ] && [ "$(main_pid)" != 0 ]; then return 0; fi
+  earlier_start=$(property ExecMainStartTimestampMonotonic "$unit")
+  systemctl --no-block "$1" "$unit"
+  await_process || { log 10 >&2; fail "$unit.service did not start"; }
+}
+
+await_process() {
+  deadline=$(($(date +%s) + 110))
+  while [ "$(date +%s)" -lt $deadline ]; do
+    job=$(property Job "$unit")
+    case $(property ExecMainStartTimestampMonotonic "$unit") in "$earlier_start" | 0 | "") ;; *) return 0 ;; esac
+    if [ -z "$job" ] || keeps_exiting; then break; fi
+    sleep 0.2
+  done
+  return 1
+}
+
+# For a member that is healthy: systemd still stops it if the rest of its start fails.
+await_started() {
+  deadline=$(($(date +%s) + 100))
+  until [ "$(property ActiveState "$unit")" = active ]; do
+    if keeps_exiting || [ "$(date +%s)" -ge $deadline ]; then fail "$unit.service did not finish starting"; fi
+    sleep 0.2
+  done
 }
 
 stop() { systemctl stop "$unit"; }

@@ -1,6 +1,6 @@
 # Takes over an etcd that others set up as a systemd unit.
 
-# Its data folder, and the variables that it keeps, while it is taken over.
+# Its data folder while it is taken over. Earlier releases added lines for its unit.
 taking_over=$etc/.taking-over
 
 # While it exists, a member accepts peers whose certificates Quorate did not issue. The next start removes it.
@@ -31,7 +31,10 @@ has_member() { [ -e "$etc/member.env" ] || has_lost_settings; }
 # If another store runs under the member's unit name: whether it has keys. Only metrics without TLS can show that it has none.
 other_store() {
   if has_member; then return 0; fi
-  case $(property ActiveState "$unit") in active | activating | reloading) ;; *) return 0 ;; esac
+  case $(property ActiveState "$unit") in
+    active | activating | reloading) ;;
+    *) [ "$(property LoadState "$unit")" != loaded ] || echo stopped; return 0 ;;
+  esac
   count=$(for each in $(own_ports); do http_get "$each" /metrics; done | sed -n 's/^etcd_debugging_mvcc_keys_total //p' | sort -u)
   case $count in 0) echo empty ;; "") echo unknown ;; *) echo used ;; esac
 }
@@ -70,11 +73,6 @@ foreign_file() {
   base64 <"$path"
 }
 
-# The variables of process $1 that a plan can't have, as lines of a unit.
-kept_variables() {
-  tr '\0' '\n' <"/proc/$1/environ" | sed -nE 's/^(GOMAXPROCS|GOGC|GOMEMLIMIT|GODEBUG|ETCD_UNSUPPORTED_ARCH)=/Environment=&/p'
-}
-
 # Starts the member with the data of the etcd that runs there. Its files come on standard input, SHA-256 $1.
 take_over() {
   receive "$1" /run
@@ -84,13 +82,15 @@ take_over() {
   private_folder "$data"
   # Its process can only be asked now.
   if [ ! -e "$taking_over" ]; then
-    { echo "$from"; kept_variables "$(main_pid)"; } >"$taking_over.new"
+    echo "$from" >"$taking_over.new"
     sync "$taking_over.new"
     mv "$taking_over.new" "$taking_over"
   fi
   keep_foreign_unit
-  public_folder "$units/$unit.service.d"
-  (umask 022; { echo "[Service]"; echo "# As before quorate deploy"; sed 1d "$taking_over"; } >"$units/$unit.service.d/kept.conf")
+  if [ -n "$(sed 1d "$taking_over")" ]; then
+    public_folder "$units/$unit.service.d"
+    (umask 022; { echo "[Service]"; echo "# As before quorate deploy"; sed 1d "$taking_over"; } >"$units/$unit.service.d/kept.conf")
+  fi
   install_files "$received"
   stop
   if [ "$(stat -c %d:%i "$from/")" != "$(stat -c %d:%i "$data/")" ] && [ -d "$from/member" ]; then

@@ -18,7 +18,7 @@ function factsOf(t: ExecutionContext, line: string, folder = `${unit}.d`): strin
   writeFileSync(path, `[Service]\n${line.replace('@', units)}\n`);
   const lines = `units=$1; . "$2"; drop_in_facts ${unit}`;
   const printed = execFileSync('sh', ['-euc', lines, 'sh', units, script], { encoding: 'utf8', stdio: 'pipe' });
-  return printed.replace(` ${path}\n`, '');
+  return printed.replace(` ${unit} ${path}\n`, '');
 }
 
 test('a drop-in overrides the plan if it changes the command or a setting', (t) => {
@@ -48,5 +48,6 @@ test('other variables and limits override nothing', (t) => {
 test("the drop-ins of a unit's prefixes count too", (t) => {
   t.is(factsOf(t, 'ExecStart=', 'quorate-.service.d'), 'override');
   t.is(factsOf(t, 'ExecStart=', 'quorate-test-.service.d'), 'override');
+  t.is(factsOf(t, 'ExecStart=', 'service.d'), 'override');
   t.is(factsOf(t, 'ExecStart=', 'quorate-other-.service.d'), '');
 });

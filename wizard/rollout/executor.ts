@@ -35,8 +35,8 @@ function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
 }
 
 export class RolloutExecutor {
-  /** The steps that have been performed. */
-  readonly done: RolloutStep[] = [];
+  /** The steps that have been performed, and not rolled back. */
+  done: RolloutStep[] = [];
   readonly #workspace: Workspace;
   readonly #driver: RolloutDriver;
   /** The plan's members, with the addresses at which they run. */
@@ -165,6 +165,7 @@ export class RolloutExecutor {
       ...names.map((name) => this.#driver.watchForFailure(name, signal)),
     ])
       .finally(() => ended.abort())
+      .then(() => mapConcurrent(names, async (name) => this.#driver.awaitStarted?.(name)))
       .catch((error: unknown) => this.#recover(names, error));
     if (this.done.some(({ kind }) => kind === 'replace-data')) await this.#verifyRestored(names);
     await mapConcurrent(names, (name) => this.#driver.confirm(name));
@@ -184,18 +185,21 @@ export class RolloutExecutor {
     );
   }
 
-  /** Reports why members are unhealthy, and rolls upgraded members back to their previous release. */
+  /** Reports why members are unhealthy, and rolls back the release or the settings with which they do not start. */
   async #recover(names: readonly string[], error: unknown): Promise<never> {
     const { signal } = this.#workspace;
     signal.throwIfAborted();
     if (!(error instanceof WizardError)) throw error;
     const observed = await this.#observe();
-    const failed = names.filter((name) => !observed.some((each) => each.name === name && each.isServing));
+    const misconfigured = await this.#withBadSettings(names);
+    const isServing = (name: string): boolean => observed.some((each) => each.name === name && each.isServing);
+    const failed = names.filter((name) => misconfigured.includes(name) || !isServing(name));
     const cause = await this.#driver.explain(failed);
     const upgraded = failed.filter((name) =>
       this.done.some((step) => step.member === name && step.kind === 'switch-release' && step.canRollBack),
     );
-    if (upgraded.length > 0) throw await this.#rollBack(upgraded, error);
+    if (upgraded.length > 0) throw await this.#rollBack(upgraded, 'release', error);
+    if (misconfigured.length > 0) throw await this.#rollBack(misconfigured, 'settings', error);
     const isReplaceable = hasQuorum(observed) && failed.length > 0 && error.code === 'unhealthy';
     const hint =
       cause ??
@@ -205,17 +209,28 @@ export class RolloutExecutor {
     throw new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
   }
 
-  async #rollBack(names: readonly string[], cause: WizardError): Promise<WizardError> {
+  async #withBadSettings(names: readonly string[]): Promise<string[]> {
+    // After a recovery or a restore, the earlier settings may not fit the data.
+    if (this.done.some(({ kind }) => ['stop', 'archive-data', 'force-new-cluster'].includes(kind))) return [];
+    const areBad = await mapConcurrent(names, async (name) => this.#driver.hasBadSettings?.(name));
+    return names.filter((_, at) => areBad[at] === true);
+  }
+
+  async #rollBack(names: readonly string[], change: 'release' | 'settings', cause: WizardError): Promise<WizardError> {
+    // The hosts lack these settings again, which DIR has to record.
+    const isUndone = ({ kind, scope, member }: RolloutStep): boolean =>
+      kind === 'upload' && scope === 'settings' && names.includes(member);
+    this.done = this.done.filter((step) => !isUndone(step));
     const outcome = await mapConcurrent(names, (name) => this.#driver.rollBack(name))
       .then(() => this.#waitUntilHealthy(names, this.#workspace.signal))
       .then(
-        () => 'rolled back to the previous release; the cluster is healthy',
-        (error: Error) => `the rollback to the previous release failed too: ${error.message}`,
+        () => `rolled back to the previous ${change}; the cluster is healthy`,
+        (error: Error) => `the rollback to the previous ${change} failed too: ${error.message}`,
       );
     // Further lines are the member's log, which has been printed already.
     const [reason] = cause.message.split('\n');
     const hint = `fix the cause above, then run ${command('deploy')} again`;
-    return new WizardError(cause.code, `${names.join(', ')} failed with the new release: ${reason}\n${outcome}`, {
+    return new WizardError(cause.code, `${names.join(', ')} failed with the new ${change}: ${reason}\n${outcome}`, {
       cause,
       hint,
     });

@@ -56,6 +56,8 @@ export const hostObstacleKinds = ['override', 'untried', 'disabled'] as const;
  */
 export interface HostObstacle {
   readonly kind: (typeof hostObstacleKinds)[number];
+  /** The unit that it affects. */
+  readonly unit: string;
   /** A path, or the name of a unit. */
   readonly subject: string;
 }
@@ -161,9 +163,13 @@ export interface RolloutDriver {
   perform(steps: readonly HostStep[]): Promise<void>;
   /** Rejects if the member exits instead of becoming healthy, or when the signal is aborted. */
   watchForFailure(member: string, signal: AbortSignal): Promise<never>;
+  /** Rejects if the service manager does not finish starting a member that is healthy. */
+  awaitStarted?(member: string): Promise<void>;
+  /** Whether the member does not start with changed settings, which `rollBack` can undo. */
+  hasBadSettings?(member: string): Promise<boolean>;
   /** Called when the member is healthy. */
   confirm(member: string): Promise<void>;
-  /** Restarts the member with its previous release. */
+  /** Restarts the member with its previous release and settings. */
   rollBack(member: string): Promise<void>;
   /** Prints why these members may not serve. @returns a hint, if the cause is clear */
   explain(members: readonly string[]): Promise<string | undefined>;

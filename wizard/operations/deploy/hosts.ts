@@ -20,4 +20,5 @@ export async function startPortalUnit(workspace: Workspace, member: Member): Pro
   const host = new Host({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, member);
   await connectAllOrThrow([host], workspace.signal);
   await host.run('start_portal');
+  await host.run('await_portal');
 }

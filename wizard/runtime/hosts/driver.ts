@@ -21,7 +21,7 @@ import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
 import { type HostProbe, parseHostFacts } from './facts.js';
 import type { Host, HostContext } from './host.js';
-import { checkAddress, checkHost, hostWarnings } from './host-checks.js';
+import { checkHost, hostWarnings, lacksAddress } from './host-checks.js';
 import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
 import { downloadData, inspectHostData, readExitReason } from './member-data.js';
@@ -131,10 +131,10 @@ export class HostDriver implements RolloutDriver {
     // Check conflicts first: another cluster on the host would explain port and data errors.
     await rejectConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
     // An address that a host lacks explains what fails in the network.
-    const lacksAddress = checks.some((check) => checkAddress(check).length > 0);
+    const isExplained = checks.some(lacksAddress);
     throwFindings([
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
-      ...(lacksAddress ? [] : ofNetwork),
+      ...(isExplained ? [] : ofNetwork),
     ]);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
@@ -189,10 +189,19 @@ export class HostDriver implements RolloutDriver {
     }
   }
 
+  async awaitStarted(name: string): Promise<void> {
+    if (this.#started.has(name)) await this.#target(name).host.run('await_started');
+  }
+
+  async hasBadSettings(name: string): Promise<boolean> {
+    const result = await this.#target(name).host.run('has_bad_settings').catch(asHostError);
+    return !(result instanceof WizardError);
+  }
+
   async confirm(name: string): Promise<void> {
     const { host, facts } = this.#target(name);
     // The deployment that started it may have been interrupted.
-    if (this.#started.has(name) || !facts.wasStarted) await host.run('confirm');
+    if (this.#started.has(name) || !facts.wasStarted || facts.isUnconfirmed) await host.run('confirm');
   }
 
   async rollBack(name: string): Promise<void> {

@@ -19,24 +19,26 @@ interface ForeignEtcd {
 }
 
 export interface HostFacts {
+  /** All lines, for `findViolations`. */
+  readonly report: string;
   /** Identifies the member that is installed there, or has left its data. */
   readonly installation: Installation | undefined;
   /** Whether a member was started there before, so that it must have data. */
   readonly wasStarted: boolean;
   /** Whether its release was switched, and the member has not been seen healthy since. */
   readonly isUpgrading: boolean;
+  /** Whether the host has yet to learn that the member was healthy with its data and its present settings. */
+  readonly isUnconfirmed: boolean;
+  /** Whether files in its data folder belong to another user. */
+  readonly hasWrongDataOwner: boolean;
   /** Changes with each start of the member's process. */
   readonly invocation: string;
-  /** How often systemd has restarted it since it was last started on request. */
+  /** How often systemd or the kubelet has restarted it since it was last started on request. */
   readonly crashes: number;
   /** Whether it has exited, and systemd does not restart it. */
   readonly hasFailed: boolean;
   /** As `uname -m` prints it: `x86_64`. */
   readonly architecture: string;
-  /** The systemd version; undefined without systemd. */
-  readonly systemd: number | undefined;
-  /** Whether a kubelet runs. Only reported for static pods. */
-  readonly kubelet: boolean;
   /** Whether the member's unit or pod runs, also if it is another one of the same name. */
   readonly runs: boolean;
   /** The entries of its data folder, excluding archived data and what Debian's etcd package created. */
@@ -66,28 +68,23 @@ export interface HostFacts {
 
 /** What only preflight needs. */
 export interface HostProbe {
-  /** The whole report, for `hostRequirements`. */
-  readonly lines: ReadonlySet<string>;
-  readonly missingTools: readonly string[];
+  /** All lines, for `findViolations`. */
+  readonly report: string;
   /** How far its clock is ahead of this machine's. */
   readonly aheadMs: number;
   readonly freeBytes: number;
   /** The mean latency of a synchronous disk write. */
   readonly syncMs: number | undefined;
-  /** Where the data folder points to, if it is a symbolic link. */
-  readonly dataLink: string | undefined;
-  /** Folders that can't be written: for files and data, and for a release. */
-  readonly readOnly: readonly string[];
-  readonly readOnlyForRelease: readonly string[];
-  /** 36 for glibc 2.36. This and the following are undefined or empty if the host can't tell. */
-  readonly glibcMinor: number | undefined;
-  readonly libraries: readonly string[];
-  readonly addresses: readonly string[];
 }
 
 function splitAt(separator: string, line: string): readonly [string, string] {
   const at = line.indexOf(separator);
   return [line.slice(0, at), line.slice(at + separator.length)];
+}
+
+function parseObstacle(kind: HostObstacle['kind'], line: string): HostObstacle {
+  const [unit, subject] = kind === 'disabled' ? [line, line] : splitAt(' ', line);
+  return { kind, unit, subject };
 }
 
 export function parseHostFacts(text: string): HostFacts {
@@ -98,15 +95,16 @@ export function parseHostFacts(text: string): HostFacts {
   const program = one('program');
   const foreign = one('foreign');
   return {
+    report: text,
     installation: parseInstallation(text),
     wasStarted: one('started') === 'before',
     isUpgrading: one('upgrade') === 'unconfirmed',
+    isUnconfirmed: one('start') === 'unconfirmed',
+    hasWrongDataOwner: one('data-owner') === 'other',
     invocation: one('invocation') ?? '',
     crashes: number('crashes') ?? 0,
     hasFailed: one('unit-state') === 'failed',
     architecture: one('architecture') ?? '',
-    systemd: number('systemd'),
-    kubelet: one('kubelet') === 'runs',
     runs: ['active', 'activating', 'reloading'].includes(one('state') ?? ''),
     data: all('data'),
     pendingRestart: changeScopes.filter((scope) => all('restart').includes(scope)),
@@ -116,7 +114,7 @@ export function parseHostFacts(text: string): HostFacts {
     settings: new Map(all('setting').map((line) => splitAt('=', line.replace(/="(.*)"$/, '=$1')))),
     files: new Map(all('file').map((line) => [line.slice(66), line.slice(0, 64)])),
     defects: new Map(all('defect').map((line) => splitAt(' ', line))),
-    obstacles: hostObstacleKinds.flatMap((kind) => all(kind).map((subject) => ({ kind, subject }))),
+    obstacles: hostObstacleKinds.flatMap((kind) => all(kind).map((line) => parseObstacle(kind, line))),
     texts: new Map(
       all('text')
         .map((line) => splitAt(' ', line))
@@ -145,23 +143,15 @@ export function parseHostFacts(text: string): HostFacts {
 
 /** @param asked the times of the request and the response, by this machine's clock */
 export function parseHostProbe(text: string, asked: { readonly from: number; readonly to: number }): HostProbe {
-  const { all, one, number } = readFactLines(text);
+  const { number } = readFactLines(text);
   const clock = number('clock') ?? asked.from;
   const sync = number('sync');
-  const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
   return {
-    lines: new Set(text.split('\n')),
-    missingTools: all('missing'),
+    report: text,
     // 0 if the round-trip time can explain the difference.
     aheadMs: clock - Math.min(Math.max(clock, asked.from), asked.to),
     freeBytes: (number('free') ?? Number.NaN) * 1024,
     syncMs: sync === undefined ? undefined : sync / 1000,
-    dataLink: one('data-link'),
-    readOnly: all('read-only'),
-    readOnlyForRelease: all('read-only-release'),
-    glibcMinor: glibcMinor === undefined ? undefined : Number(glibcMinor),
-    libraries: all('library'),
-    addresses: all('address'),
   };
 }
 

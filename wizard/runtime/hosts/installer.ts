@@ -12,10 +12,12 @@ import { hasHostUpkeep, listenAddress, type Member, metricsPort } from '../../pl
 import { knownAuthorities, revokedSerials } from '../../workspace/authority-history.js';
 import { memberFiles } from '../../workspace/layout.js';
 import { hostCrlPath } from '../host-layout.js';
+import { peersForRestart } from '../restart-quorum.js';
+import { renderRequirements } from './conditions.js';
 import { packFiles } from './host.js';
 import type { DirLineage } from './lineage.js';
 import { renderHostRecord } from './record.js';
-import { hostRequirements, peersForRestart } from './requirements.js';
+import { hostRequirements } from './requirements.js';
 import { type DeploymentContext, hostFiles } from './tree.js';
 
 interface InstallerOptions extends DeploymentContext {
@@ -49,7 +51,7 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     listen: isUnspecified(listen) ? '' : listen,
     host: plan.members.map(({ name, host }) => `${name} ${host}`),
     'read-at-start': [...layout.startFiles(member), ...(engine.reloadsCa ? [] : [join(layout.etc, memberFiles.ca)])],
-    'settings-file': layout.startFiles(member),
+    'written-at': Math.floor(Date.now() / 1000),
     'peers-for-restart': peersForRestart(plan.members, member),
     joins: member.joins === true,
     portal: plan.portal?.member === member.name,
@@ -68,14 +70,12 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
 
 /** Writes FOLDER/install-NAME.sh. @returns its path */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
-  const { dir, folder, layout, release, tools } = options;
+  const { plan, dir, folder, layout, release, tools } = options;
   const contents = {
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
     record: await renderHostRecord(member, options),
-    requirements: hostRequirements(member, layout)
-      .map(({ fact, severity, what, hint = '' }) => `${fact}\n${severity}\n${what}\n${hint}\n`)
-      .join(''),
+    requirements: renderRequirements(hostRequirements({ plan, layout, member, release })),
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),

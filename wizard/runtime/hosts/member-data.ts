@@ -23,8 +23,10 @@ async function classify({ dir, layout }: HostContext, { host, facts }: HostWithF
   }
   if (facts.installation?.state !== 'installed') return { state: 'damaged', why: 'it is not installed on its host' };
   const reason = facts.crashes > 0 || facts.hasFailed ? await readExitReason(host) : undefined;
+  // The included store says the same of a damaged file and of one that it may not open. A restart corrects the owner.
+  const isDenied = facts.hasWrongDataOwner && reason?.text.endsWith('is unreadable') === true;
   return {
-    state: reason !== undefined && meansLostData(reason) ? 'damaged' : 'present',
+    state: reason !== undefined && !isDenied && meansLostData(reason) ? 'damaged' : 'present',
     why: reason && `it exited with: ${reason.text}`,
     installedPeerUrl: facts.settings.get('ETCD_INITIAL_ADVERTISE_PEER_URLS'),
   };

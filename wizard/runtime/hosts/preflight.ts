@@ -160,6 +160,6 @@ export function missingDataError({ members }: Plan, layout: HostLayout, lost: re
   return new WizardError(
     'host-unfit',
     `the data of ${names.join(', ')} is gone: ${folders} is empty there; nothing was changed`,
-    { lost: names, hint },
+    { lost: names, hint: `${hint}\nif a disk is only not mounted, mount it instead` },
   );
 }

@@ -1,15 +1,22 @@
+// Each host that an installer can meet is judged twice: as `deploy` does, and by the installer's shell function.
+
+import assert from 'node:assert';
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { engineFor } from '../../../../wizard/engine/engines.js';
 import type { Release } from '../../../../wizard/packaging/release.js';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
+import { renderRequirements } from '../../../../wizard/runtime/hosts/conditions.js';
 import { parseHostFacts, parseHostProbe } from '../../../../wizard/runtime/hosts/facts.js';
-import { checkHost } from '../../../../wizard/runtime/hosts/host-checks.js';
-import { peersForRestart } from '../../../../wizard/runtime/hosts/requirements.js';
+import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/runtime/hosts/host-checks.js';
+import { hostRequirements } from '../../../../wizard/runtime/hosts/requirements.js';
+import { peersForRestart } from '../../../../wizard/runtime/restart-quorum.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 
-/** What a plain server reports. Of a key that occurs twice, the first value counts. */
+/** What a plain server reports. */
 const plainServer = `clock 1000
 architecture x86_64
 systemd 252
@@ -26,18 +33,40 @@ const asked = { from: 1000, to: 1200 };
 
 interface Setup {
   readonly engine?: Plan['cluster']['engine'];
+  readonly run?: Plan['cluster']['run'];
   readonly version?: string;
+  readonly keepsRelease?: boolean;
+  /** A minor version that other members run. */
+  readonly running?: string;
   readonly member?: Partial<Member>;
   readonly libraries?: readonly string[];
   readonly isAdopted?: boolean;
   readonly restored?: { readonly storageVersion: string };
 }
 
-/** @param lines what the host reports besides `plainServer` @returns the findings with their hints */
-function check(lines: string, setup: Setup = {}): string {
+const script = fileURLToPath(new URL('../../../../../templates/host/requirements.sh', import.meta.url));
+
+interface Verdict {
+  /** With their hints. */
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+function installerVerdict({ plan, layout, member, release }: HostCheckInput, report: string): Verdict {
+  const requirements = renderRequirements(hostRequirements({ plan, layout, member, release }));
+  const line = '. "$0"; find_violations <(printf %s "$1") <(printf %s "$2")';
+  const output = execFileSync('bash', ['-euc', line, script, requirements, report], { encoding: 'utf8' });
+  const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
+  const textsOf = (severity: string): string[] =>
+    rows.filter(([first]) => first === severity).map((row) => row.slice(1).join('; '));
+  return { errors: textsOf('error'), warnings: textsOf('warning') };
+}
+
+/** @param lines replace the lines of `plainServer` that have their keys */
+function judgeHost(lines: string, setup: Setup = {}): Verdict {
   const { engine = 'included', version = '0.1.0', libraries = ['libc.so.6'], isAdopted = false } = setup;
   const own = { ...member, ...setup.member };
-  const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine, run: 'systemd' }, members: [own] };
+  const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine, run: setup.run ?? 'systemd' }, members: [own] };
   const release: Release = {
     id: '/opt/quorate/new',
     version,
@@ -45,31 +74,41 @@ function check(lines: string, setup: Setup = {}): string {
     requirements: { libraries, glibcMinor: 28 },
     archive: () => Promise.reject(new Error('preflight does not read the archive')),
   };
-  const [facts, probe] = [parseHostFacts(lines + plainServer), parseHostProbe(lines + plainServer, asked)];
-  const layout = runtimeFor(plan).layout.hostLayout();
-  return checkHost({
+  const kept = plainServer.split('\n').filter((line) => !`\n${lines}`.includes(`\n${line.split(' ')[0]} `));
+  const report = lines + kept.join('\n');
+  const { running, restored, keepsRelease } = setup;
+  const input: HostCheckInput = {
     plan,
-    layout,
+    layout: runtimeFor(plan).layout.hostLayout(),
     member: own,
-    facts,
-    probe,
-    release,
+    facts: parseHostFacts(report),
+    probe: parseHostProbe(report, asked),
+    release: keepsRelease ? undefined : release,
     isAdopted,
-    versions: [],
-    restored: setup.restored,
-  })
-    .map(({ what, hint }) => (hint === undefined ? what : `${what}; ${hint}`))
-    .join('\n');
+    versions: running === undefined ? [] : [`${running}.1`],
+    restored,
+  };
+  const verdict = {
+    errors: checkHost(input).map(({ what, hint }) => (hint === undefined ? what : `${what}; ${hint}`)),
+    warnings: hostWarnings(input).map((warning) => warning.replace(/^m1: /, '')),
+  };
+  const { aheadMs } = input.probe;
+  const needsSsh = isAdopted || restored !== undefined || own.ssh !== undefined || aheadMs > 0;
+  const added = `behind ${-aheadMs / 1000}\nrunning ${running ?? ''}\n`;
+  if (!needsSsh) assert.deepStrictEqual(installerVerdict(input, report + added), verdict);
+  return verdict;
 }
+
+const check = (lines: string, setup?: Setup): string => judgeHost(lines, setup).errors.join('\n');
 
 test('the report of a host is parsed', (t) => {
   const facts = parseHostFacts(`${plainServer}data log\ndata store\nsetting ETCD_NAME=m1\nrestart settings\n`);
-  t.like(facts, { architecture: 'x86_64', systemd: 252, runs: false });
+  t.like(facts, { architecture: 'x86_64', runs: false });
   t.deepEqual(facts.pendingRestart, ['settings']);
   t.deepEqual(facts.data, ['log', 'store']);
   t.deepEqual([...facts.ports], [22, 3306]);
   t.deepEqual([...facts.settings], [['ETCD_NAME', 'm1']]);
-  t.like(parseHostProbe(plainServer, asked), { syncMs: 0.21, glibcMinor: 36 });
+  t.like(parseHostProbe(plainServer, asked), { syncMs: 0.21 });
 });
 
 test('the time that an answer takes does not count as a clock error', (t) => {
@@ -96,7 +135,7 @@ test(refuses, 'another processor', 'architecture aarch64\n', /processor is aarch
 test(refuses, 'a port in use', 'other-port 2379\n', /^port 2379 is in use by another program; [^\n]*$/);
 test(refuses, 'missing commands', 'missing tar\nmissing gzip\n', /commands are missing: tar, gzip/);
 test(refuses, 'an old glibc', 'libc 2.17\n', /has glibc 2\.17, and the release needs 2\.28/);
-test(refuses, 'a missing library', '', /libraries are missing: libatomic\.so\.1/, { libraries: ['libatomic.so.1'] });
+test(refuses, 'a missing library', '', /library libatomic\.so\.1 is missing/, { libraries: ['libatomic.so.1'] });
 test(refuses, 'a read-only /opt', 'read-only-release /opt\n', /\/opt is on a read-only file system/);
 test(refuses, 'a link as the data folder', 'data-link /mnt/a\n', /symbolic link to \/mnt\/a; set dataDir/);
 test(refuses, 'an address behind NAT', 'address 172.16.0.5\n', /10\.0\.0\.1 is not an address .* set listen of m1/);
@@ -116,6 +155,56 @@ test(
   { member: { dataDir: '/srv/store' } },
 );
 test(refuses, 'etcd 3.3', '', /older than 3\.4/, { engine: 'etcd', version: '3.3.25' });
+test(refuses, 'a clock that is behind', 'clock -60000\n', /clock is 61 s behind/);
+test(passes, 'a clock that is a minute behind', 'clock -59000\n');
+test(passes, 'exactly 1 GB of free space', 'free 1048576\n');
+test(passes, 'a host that reports no libc, libraries or free space', 'libc \nlibrary \nfree \n');
+test(refuses, 'glibc 2.9, which is older than 2.28', 'libc 2.9\n', /has glibc 2\.9,/);
+test(passes, 'a read-only /opt that has the release', 'read-only-release /opt\nprogram /opt/quorate/new/bin/quorate\n');
+test(refuses, 'a read-only /etc', 'read-only /etc\n', /^\/etc is on a read-only/);
+test(refuses, 'a host without systemd', 'systemd \n', /^it has no systemd; [^\n]*$/);
+test(refuses, 'systemd 239', 'systemd 239\n', /^its systemd 239 is older than 247/);
+test(passes, 'systemd 247', 'systemd 247\n');
+test(refuses, 'a pod without a kubelet', '', /^no kubelet runs there/, { run: 'static-pod' });
+test(passes, 'a pod without systemd', 'systemd \nkubelet runs\n', { run: 'static-pod' });
+test(refuses, 'a metrics port in use', 'other-port 22\nother-port 2381\n', /^port 2381 is in use/);
+test(passes, 'a port that only begins like its own', 'other-port 23790\n');
+test(refuses, 'an etcd with keys', 'other-store used\n', /keys have been written to it.*adopt/);
+test(refuses, 'an etcd that may have keys', 'other-store unknown\n', /it may have keys/);
+test(passes, 'an IPv6 address in another spelling', 'address fd00::1\n', { member: { host: 'FD00:0::1' } });
+test(passes, 'its own data, with quoted settings', `data log\n${installed.replace(/=(.*)/g, '="$1"')}`);
+test(refuses, 'data of another member', `data log\n${installed.replace('m1', 'm10')}`, /data of member m10 of/);
+
+const stoppedElsewhere = `started before\n${installed}setting ETCD_DATA_DIR=/srv/old\n`;
+test(refuses, 'a stopped member whose data was not moved', stoppedElsewhere, /its data is in \/srv\/old,/);
+test(passes, 'a stopped member whose data was moved', `data log\n${stoppedElsewhere}`);
+
+const etcdAt = (version: string): string => `data member\n${installed}program /usr/bin/etcd\nversion ${version}\n`;
+const keepsEtcd: Setup = { engine: 'etcd', keepsRelease: true };
+const getsEtcd = (version: string): Setup => ({ engine: 'etcd', version });
+test(refuses, 'a host without etcd', '', /^it has no etcd; .*--etcd VERSION/, keepsEtcd);
+test(refuses, "a host's own etcd 3.3", etcdAt('3.3.25'), /^etcd 3\.3\.25 is older than 3\.4/, keepsEtcd);
+test(refuses, 'data of an unknown version', etcdAt(''), /wrote its data is unknown/, getsEtcd('3.6.14'));
+test(passes, 'any version without data', 'program /usr/bin/etcd\nversion 3.4.23\n', getsEtcd('3.6.14'));
+test(passes, 'the undoing of an unfinished upgrade', etcdAt('3.6.14'), { ...getsEtcd('3.5.33'), running: '3.5' });
+
+const warns = test.macro<[string, string, RegExp, Setup?]>({
+  exec(t, _title, lines, expected, setup) {
+    const { errors, warnings } = judgeHost(lines, setup);
+    t.deepEqual(errors, []);
+    t.regex(warnings.join('\n'), expected);
+  },
+  title: (_, title) => `preflight warns of ${title}`,
+});
+
+test(warns, 'nothing on a plain server', '', /^$/);
+test(warns, 'a slow disk', 'sync 23400\n', /^its disk takes 23\.4 ms/);
+test(warns, 'an etcd without keys', 'other-store empty\n', /without keys: it will be stopped/);
+test(warns, 'a stopped etcd', 'other-store stopped\n', /does not get its keys/);
+test(warns, 'a new etcd 3.4', '', /^etcd 3\.4\.23 gets no security fixes/, getsEtcd('3.4.23'));
+test(warns, "a host's own etcd 3.5.9", etcdAt('3.5.9'), /^etcd 3\.5\.9 lets a user .* 3\.5\.33 or later$/, keepsEtcd);
+test(warns, "nothing in a host's own etcd 3.5.33", etcdAt('3.5.33'), /^$/, keepsEtcd);
+test(warns, 'an upgrade to etcd 3.6', etcdAt('3.5.33'), /v2 API/, getsEtcd('3.6.14'));
 
 const upgrade = test.macro<[string, string, RegExp]>({
   exec(t, present, version, expected) {

@@ -1,6 +1,5 @@
 // Names what differs on a host although Quorate has not changed it. Pure.
 
-import { basename, dirname } from 'node:path';
 import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../runtime/driver.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange, manualChange } from '../../edits/change.js';
@@ -18,8 +17,7 @@ function describeFile({ path, defect }: FileChange, isOutdated: boolean): string
   return defect ?? 'differs from DIR';
 }
 
-function obstacleChange({ kind, subject }: HostObstacle, member: string): Change {
-  const unit = basename(dirname(subject), '.d');
+function obstacleChange({ kind, unit, subject }: HostObstacle, member: string): Change {
   const restart = `systemctl daemon-reload && systemctl restart ${unit}`;
   switch (kind) {
     case 'override':
@@ -27,7 +25,7 @@ function obstacleChange({ kind, subject }: HostObstacle, member: string): Change
         'files',
         `${subject} on ${member}`,
         "overrides the plan's command or settings",
-        `move its settings to the plan, and delete those lines; then on that host: ${restart}`,
+        `move its settings to the plan (instead of ExecStart=, deploy that program), and delete those lines; then on that host: ${restart}`,
       );
     case 'untried':
       return manualChange(

@@ -1,0 +1,84 @@
+// Requirements as data, and their comparison with a host's report, whose lines are `KEY VALUE`.
+// templates/host/requirements.sh is the same comparison for installers.
+
+import type { Finding } from '../../errors/finding.js';
+import { readFactLines } from '../ssh/fact-lines.js';
+
+/** Holds if any value of the key passes the test; if negated, if none does. */
+export interface Condition {
+  readonly key: string;
+  readonly test: 'equals' | 'starts' | 'below';
+  readonly operand: string;
+  readonly isNegated: boolean;
+}
+
+/** In `what` and `hint`, `{KEY}` stands for the values of a key, and `{KEY/1000}` for its value in a larger unit. */
+export interface HostRequirement extends Finding {
+  /** A warning does not stop the installation. */
+  readonly severity: 'error' | 'warning';
+  /** It is violated if all of these hold. */
+  readonly when: readonly Condition[];
+  /** The field of the plan whose edit has caused the violation, if that is certain. */
+  readonly field?: string;
+  /** Whether it concerns the release, and so is reported once for all hosts. */
+  readonly isGeneral?: boolean;
+}
+
+const conditionOf =
+  (test: Condition['test']) =>
+  (key: string, operand: string | number): Condition => ({ key, test, operand: String(operand), isNegated: false });
+
+export const equals = conditionOf('equals');
+export const startsWith = conditionOf('starts');
+/** Compares integers, or versions such as 3.5.9 and 3.5.10. */
+export const below = conditionOf('below');
+export const has = (key: string): Condition => startsWith(key, '');
+export const not = (condition: Condition): Condition => ({ ...condition, isNegated: !condition.isNegated });
+export const atLeast = (key: string, limit: string | number): Condition[] => [has(key), not(below(key, limit))];
+
+const requirementOf =
+  (severity: HostRequirement['severity']) =>
+  (when: readonly Condition[], what: string, hint?: string): HostRequirement => ({ severity, when, what, hint });
+
+export const refuseIf = requirementOf('error');
+export const warnIf = requirementOf('warning');
+
+export const onlyIf = (conditions: readonly Condition[], requirements: readonly HostRequirement[]): HostRequirement[] =>
+  requirements.map((each) => ({ ...each, when: [...conditions, ...each.when] }));
+
+function isBelow(value: string, limit: string): boolean {
+  const parts = value.split('.').map((part) => Number.parseInt(part, 10));
+  const differences = limit.split('.').map((part, at) => (parts[at] || 0) - Number(part));
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+}
+
+const tests: Readonly<Record<Condition['test'], (value: string, operand: string) => boolean>> = {
+  equals: (value, operand) => value === operand,
+  starts: (value, operand) => value.startsWith(operand),
+  below: isBelow,
+};
+
+/** The violated requirements, with the host's values in their texts. A setting's key is its name: `ETCD_NAME`. */
+export function findViolations(requirements: readonly HostRequirement[], report: string): HostRequirement[] {
+  const { all } = readFactLines(report.replace(/^setting (\w+)="?(.*?)"?$/gm, '$1 $2'));
+  const valuesOf = (key: string): string[] => [...new Set(all(key))].filter((value) => value !== '');
+  const holds = ({ key, test, operand, isNegated }: Condition): boolean =>
+    valuesOf(key).some((value) => tests[test](value, operand)) !== isNegated;
+  const fill = (text: string): string =>
+    text.replace(/\{([A-Za-z_-]+)(?:\/(\d+))?\}/g, (_, key: string, unit: string | undefined) =>
+      unit === undefined ? valuesOf(key).join(', ') : (Number(valuesOf(key)[0]) / Number(unit)).toFixed(1),
+    );
+  return requirements
+    .filter(({ when }) => when.every(holds))
+    .map((each) => ({ ...each, what: fill(each.what), hint: each.hint && fill(each.hint) }));
+}
+
+/** For requirements.sh: a line for each condition, then one with the severity and the texts. Tabs separate the fields. */
+export const renderRequirements = (requirements: readonly HostRequirement[]): string =>
+  requirements
+    .flatMap(({ when, severity, what, hint = '' }) => [
+      ...when.map(({ key, test, operand, isNegated }) => [isNegated ? 'unless' : 'if', key, test, operand]),
+      [severity, what, hint],
+    ])
+    .map((fields) => `${fields.map((field) => field.replace(/[\t\n]/g, ' ')).join('\t')}\n`)
+    .join('');

@@ -1,0 +1,103 @@
+// The engine's rules for versions and upgrades, as requirements.
+
+import { isDeepStrictEqual } from 'node:util';
+import { flagToEnvName } from '#cluster/settings';
+import type { Engine } from '../../engine/engine.js';
+import { engineFor } from '../../engine/engines.js';
+import type { Finding } from '../../errors/finding.js';
+import type { Release } from '../../packaging/release.js';
+import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
+import {
+  below,
+  type Condition,
+  equals,
+  type HostRequirement,
+  has,
+  not,
+  onlyIf,
+  refuseIf,
+  warnIf,
+} from './conditions.js';
+
+export interface VersionGoal {
+  readonly plan: Plan;
+  readonly member: Member;
+  /** Undefined if the host keeps the release that it has. */
+  readonly release: Release | undefined;
+  /** Whose data the member starts with: its own (the default), that of an etcd that it takes over, or a snapshot's. */
+  readonly data?: 'own' | 'foreign' | { readonly storageVersion: string };
+}
+
+type Rules = (version: string) => readonly HostRequirement[];
+
+const upTo = (count: number): number[] => [...Array(count).keys()];
+
+/** 3.0.0 to 3.11.49, which include every version that a rule names. Only etcd has such rules. */
+const etcdVersions = upTo(12).flatMap((minor) => upTo(50).map((patch) => `3.${minor}.${patch}`));
+
+/** An installer is written before the host's version is known. So this finds the ranges in which the rules have one result. */
+function forAnyVersion(key: string, rules: Rules): HostRequirement[] {
+  const results = etcdVersions.map((from) => {
+    // The suffix tells this version from others that a message names.
+    const marked = `${from}+host`;
+    const found = rules(marked).map((each) => ({ ...each, what: each.what.replaceAll(marked, `{${key}}`) }));
+    return { from, found };
+  });
+  const ranges = results.filter(({ found }, at) => !isDeepStrictEqual(found, results[at - 1]?.found));
+  return ranges.flatMap(({ from, found }, at) => {
+    const next = ranges[at + 1];
+    const lower = at === 0 ? [] : [not(below(key, from))];
+    const upper = next === undefined ? [] : [below(key, next.from)];
+    return onlyIf([has(key), ...lower, ...upper], found);
+  });
+}
+
+const refusals = (findings: readonly Finding[], ...when: readonly Condition[]): HostRequirement[] =>
+  findings.map(({ what, hint }) => refuseIf(when, what, hint));
+
+const generalWarning = (what: string): HostRequirement => ({ ...warnIf([], what), isGeneral: true });
+
+/** `3.5.33` -> `3.5`, as in the fact `running`, which names the versions that the cluster still runs. */
+export const minorVersion = (version: string): string => version.split('.', 2).join('.');
+
+function upgradeRules(engine: Engine, from: string, to: string): HostRequirement[] {
+  const change = { from, to, running: [] };
+  const canUndo = engine.checkUpgrade({ ...change, running: [to] }).length === 0;
+  const isFinished = canUndo ? [not(equals('running', minorVersion(to)))] : [];
+  return [
+    ...refusals(engine.checkUpgrade(change), ...isFinished),
+    ...engine.upgradeWarnings(change).map(generalWarning),
+  ];
+}
+
+export function versionRequirements({ plan, member, release, data = 'own' }: VersionGoal): HostRequirement[] {
+  const engine = engineFor(plan);
+  const settings = Object.keys(effectiveSettings(plan, member));
+  const ignoredSettings = (version: string, when: (variable: string) => Condition): HostRequirement[] =>
+    settings.flatMap((name) => refusals(engine.findIgnoredSettings([name], version), when(flagToEnvName(name))));
+  const rules: Rules = (version) => [
+    ...refusals(engine.checkVersion(version)),
+    // A setting that the host already has with this version must not block a restart or a recovery.
+    ...ignoredSettings(version, (variable) => not(has(variable))),
+    ...(typeof data === 'object' ? refusals(engine.checkRestoredData(data.storageVersion, version)) : []),
+    ...[...engine.versionWarnings(version), ...engine.findIgnoredSettings(settings, version)].map(({ what, hint }) =>
+      generalWarning(`${what}; ${hint}`),
+    ),
+  ];
+
+  const key = data === 'foreign' ? 'foreign-version' : 'version';
+  if (release === undefined) {
+    const isAbsent = [not(has('program')), not(has(key))];
+    return [refuseIf(isAbsent, `it has no ${engine.command[0]}`, engine.installHint), ...forAnyVersion(key, rules)];
+  }
+  const { version, archive } = release;
+  if (typeof data === 'object') return [...rules(version)];
+  const keepsData = data === 'own' ? [has('data'), has('program')] : [];
+  const ofChange = [
+    ...onlyIf([has(key)], ignoredSettings(version, has)),
+    ...forAnyVersion(key, (from) => upgradeRules(engine, from, version)),
+    // An image whose tag is not a version can't be checked.
+    ...(archive === undefined ? [] : onlyIf([not(has(key))], upgradeRules(engine, '', version))),
+  ];
+  return [...rules(version), ...onlyIf([...keepsData, not(equals(key, version))], ofChange)];
+}
