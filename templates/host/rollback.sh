@@ -4,9 +4,11 @@
 # revocation or a renewal.
 saved_settings=$etc/.previous-settings.tar
 
+has_untried_settings() { grep -qsx settings "$due"; }
+
 # After an interrupted change, the installed files are untried, and the earlier copy stays.
 save_settings() {
-  if grep -qsx settings "$due" || ! is_listening; then return 0; fi
+  if has_untried_settings || ! is_listening; then return 0; fi
   # shellcheck disable=SC2046 # The paths have no spaces.
   if tar -cf "$saved_settings.new" -C / $(start_files | cut -c 2-) 2>/dev/null; then mv "$saved_settings.new" "$saved_settings"
   else rm -f "$saved_settings.new" "$saved_settings"
@@ -24,8 +26,9 @@ can_restore_settings() {
 
 has_exited() { process | grep -qE '^(crashes [1-9]|unit-state failed)'; }
 
-# A member that runs keeps its new settings, since it may only be waiting for its peers to get them too.
-has_bad_settings() { can_restore_settings && { has_exited || ! is_listening; }; }
+# After a restart, which leaves the settings untried if systemd rejects the unit. A member that runs with new settings keeps
+# them, since it may only be waiting for its peers to get them too.
+has_bad_settings() { can_restore_settings && { has_untried_settings || has_exited || ! is_listening; }; }
 
 # Restarts the member with its previous release and settings. These belong together: that release may not know new settings.
 roll_back() {

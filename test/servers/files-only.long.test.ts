@@ -180,12 +180,13 @@ for (const engine of engineNames) {
       .replace('NAME ADDRESS', `m3 ${spare.address}`);
     const listed = await runIn(laptop, guideFolder, `${replace.trim()} --yes || [ $? = 2 ]`);
     const [write = ''] = /^quorate deploy m3 --script [^#]*/m.exec(listed) ?? [];
-    await runIn(laptop, guideFolder, write);
+    t.regex(await runIn(laptop, guideFolder, write.replace(/--etcd \S+/, '')), /promote it: quorate member add m3/);
     if (engine === 'etcd') {
+      t.regex(write, /--etcd 3\.\d+\.\d+/);
       await copyFiles(await readGuide(), laptop, spare);
       await t.throwsAsync(runIn(spare, inbox, 'sh install-m3.sh >&2 2>/root/error || { cat /root/error; exit 1; }'));
-      t.regex(await spare.run('cat error'), /this host has no etcd.*--etcd VERSION/s);
-      await runIn(laptop, guideFolder, `${write} --etcd /root/etcd`);
+      t.regex(await spare.run('cat error'), /it has no etcd.*--etcd VERSION/s);
+      await runIn(laptop, guideFolder, withLocalEtcd(write));
     }
     await install(spare);
     await runIn(laptop, guideFolder, /to promote it to a voter: (.*)/.exec(listed)?.[1]);
@@ -224,8 +225,7 @@ for (const engine of engineNames) {
 
     await admin.done('deploy', '--script', members);
     await copyFile(join(members, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
-    // The included store gets a new release. For etcd, only comments and the portal's program differ.
-    t.regex(await host.run('sh install.sh'), engine === 'etcd' ? /m1 needs no restart/ : /restarting m1/);
+    t.regex(await host.run('sh install.sh'), /restarting m1/);
     t.is(await app('get', '/app/a', '--print-value-only'), 'kept');
     await until('no difference is left', async () => (await admin.quorate('plan', '--live')).code === 0);
     t.regex(await host.run('sh install.sh'), /^m1 needs no restart\n/);

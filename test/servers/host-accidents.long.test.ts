@@ -15,7 +15,8 @@ for (const engine of enginesOr('included'))
     const data = `/var/lib/${unit}`;
     const { dir, quorate, done } = await adminOf(t, booted, engine);
     const refusal = async (command: string): Promise<string> => (await quorate(command, '--yes')).stderr;
-    const whileStopped = (script: string) => host.run(`systemctl stop ${unit} && ${script} && systemctl start ${unit}`);
+    const whileStopped = (script: string) =>
+      host.run(`systemctl stop ${unit} && ${script} && systemctl start --no-block ${unit}`);
     const crashAfter = async (script: string): Promise<void> => {
       await whileStopped(script);
       await eventually(() => host.run(`[ $(systemctl show --value --property=NRestarts ${unit}) -gt 0 ]`), 30);

@@ -1,38 +1,43 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { execute } from '../support/programs.js';
 import { until } from '../support/wait.js';
+import { eventually } from './node.js';
 import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { bootServers, onServers, type Server } from './servers.js';
 import { clientOf, folderWithPlan, stateOf } from './site.js';
 
 async function installCluster(t: ExecutionContext, engine: EngineName) {
-  const network = withCommandHost(t, await bootServers(t, 3));
-  const admin = await folderWithPlan(t, network, { engine });
+  const network = withCommandHost(t, await bootServers(t, 4));
+  const founders = network.servers.slice(0, 3);
+  const run = 'systemd, filesOnly: true, systemd: { Service: { Type: notify } }, settings: {}';
+  const admin = await folderWithPlan(t, { ...network, servers: founders }, { engine, run });
   const planFile = join(admin.dir, 'quorate.yaml');
-  const plan = await readFile(planFile, 'utf8');
+  // The portal has to start before there is a quorum.
+  if (engine === 'included') await appendFile(planFile, `portal: { host: ${founders[0]?.address}, member: m1 }\n`);
   /** Leaves install.sh on each host. */
-  const writeInstallers = async (settings: string): Promise<void> => {
-    await writeFile(planFile, plan.replace('cluster: {', `$& filesOnly: true, settings: { ${settings} },`));
+  const writeInstallers = async (settings: string, hosts: readonly Server[] = founders): Promise<void> => {
+    const plan = await readFile(planFile, 'utf8');
+    await writeFile(planFile, plan.replace(/settings:\s*\{.*?\}/s, `settings: { ${settings} }`));
     await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...programOf(engine));
-    for (const [at, { disk }] of network.servers.entries())
+    for (const [at, { disk }] of hosts.entries())
       await execute('cp', [join(admin.dir, `scripts/install-m${at + 1}.sh`), join(disk, 'root/install.sh')]);
   };
   await writeInstallers('');
-  await Promise.all(network.servers.map((host) => host.run('sh install.sh')));
+  for (const host of founders) await host.run('sh install.sh');
   await admin.done('bootstrap', '--yes');
   const app = await clientOf(t, network, admin, 'app');
   const untilWritable = () => until('a put succeeds', async () => (await app('put', '/app/a', '1')) === 'OK');
-  return { hosts: network.servers, writeInstallers, untilWritable };
+  return { admin, hosts: network.servers, writeInstallers, untilWritable };
 }
 
 for (const engine of engineNames)
   onServers.serial(`an installer keeps the quorum, and rolls back settings that do not start: ${engine}`, async (t) => {
-    const { hosts, writeInstallers, untilWritable } = await installCluster(t, engine);
-    const [h1, h2, h3] = hosts;
+    const { admin, hosts, writeInstallers, untilWritable } = await installCluster(t, engine);
+    const [h1, h2, h3, h4] = hosts;
     const unit = serviceName({ engine });
     const readSettings = () => h2.run('cat /etc/quorate/member.env');
 
@@ -61,4 +66,18 @@ for (const engine of engineNames)
     t.regex(await h2.run('sh install.sh'), /m2 needs no restart/);
     await h3.run('sh install.sh');
     t.regex(await h1.run('sh install.sh'), /restarting m1.*m1 is healthy/s);
+
+    // A learner is a connected peer, but no part of the quorum.
+    await until(
+      'm4 is a learner',
+      async () => (await admin.quorate('member', 'add', 'm4', h4.address, '--yes')).code === 2,
+    );
+    await writeInstallers('max-txn-ops: 200', hosts);
+    await h4.run('sh install.sh');
+    await eventually(() => h4.run("curl -s 127.0.0.1:2381/metrics | grep -x 'etcd_server_is_learner 1'"), 60);
+    await h3.run(`systemctl stop ${unit}`);
+    await writeInstallers('max-txn-ops: 300', hosts);
+    await untilWritable();
+    await t.throwsAsync(h2.run('sh install.sh'), { message: /connected to 2 of the 3 peers/ });
+    t.regex(await h4.run('sh install.sh'), /restarting m4/);
   });

@@ -10,8 +10,9 @@ export const installerHint = (dir: string): string =>
   `${command('deploy --script', join(dir, membersFolder))}, then run each installer as root on its host, one host at a time`;
 
 /** A line for the shell. @param isReplaced whether an earlier member may have left its data on that host */
-export function installerLine({ name, host }: Member, dir: string, isReplaced: boolean): string {
+export function installerLine({ name, host }: Member, dir: string, isReplaced: boolean, etcdVersion?: string): string {
   const emptied = isReplaced ? ', after you have stopped any old member there and emptied its data folder' : '';
-  const write = command('deploy', name, '--script', join(dir, membersFolder));
+  const release = etcdVersion === undefined ? [] : ['--etcd', etcdVersion];
+  const write = command('deploy', name, '--script', join(dir, membersFolder), ...release);
   return `${write}    # then run install-${name}.sh as root on ${host}${emptied}`;
 }

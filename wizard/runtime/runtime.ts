@@ -82,7 +82,7 @@ export interface RuntimeTexts {
   /** How to hand over the members of an adopted cluster. */
   adoption(dir: string): readonly string[];
   /** How to install and start a member without `quorate deploy`. @param isReplaced whether an earlier member has left its data */
-  installLine(member: Member, dir: string, isReplaced: boolean): string;
+  installLine(member: Member, dir: string, isReplaced: boolean, etcdVersion?: string): string;
 }
 
 /** The files and addresses that follow from the plan. Pure. */
@@ -149,6 +149,8 @@ export interface MemberDriver {
   openHostDisks?(session: Session): Promise<HostDisks | undefined>;
   /** The last lines of a member's log. Absent if something else starts the members. */
   readLog?(session: Session, member: Member, lines: number): Promise<string>;
+  /** Those of these members that stay down because their data is gone. Asks the hosts that need no prompt. */
+  findLostData?(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
   /** The members that are known to have no process, without asking any. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
   /** The members of the plan that DIR knows to have run. */

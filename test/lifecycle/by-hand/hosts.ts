@@ -37,6 +37,8 @@ export class Hosts {
   readonly transcript: string[] = [];
   /** The plan's settings. */
   readonly settings: Record<string, number> = { 'quota-backend-bytes': 2 ** 30, 'max-txn-ops': 64 };
+  /** A line of the plan's unit. */
+  maxOpenFiles = 1000;
   hasPortal = false;
   /** Clients with the kits of removed users. */
   readonly leavers: Client[] = [];
@@ -82,11 +84,13 @@ export class Hosts {
     return host;
   }
 
-  async writePlan(): Promise<void> {
+  /** @param dependencies of the member's unit */
+  async writePlan(dependencies?: object): Promise<void> {
+    const systemd = JSON.stringify({ Unit: dependencies, Service: { LimitNOFILE: this.maxOpenFiles } });
     const { engine, mode } = this.setup;
     const access = mode === 'ssh' ? `ssh: { config: ${this.network.sshConfig} }` : 'filesOnly: true';
     const plan = `version: 1
-cluster: { name: demo, engine: ${engine}, run: systemd, ${access}, settings: ${JSON.stringify(this.settings)} }
+cluster: { name: demo, engine: ${engine}, run: systemd, ${access}, systemd: ${systemd}, settings: ${JSON.stringify(this.settings)} }
 members:
 ${this.all.map(({ member, server }) => `  - { name: ${member}, host: ${server.address} }`).join('\n')}
 upkeep: { onHosts: ${engine === 'included'} }

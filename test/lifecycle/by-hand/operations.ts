@@ -1,5 +1,6 @@
 // What an administrator forgets, or does by hand on a host.
 
+import { Violation } from '../violation.js';
 import type { Host, Hosts, Setup } from './hosts.js';
 import { untilHealthy } from './reality.js';
 
@@ -53,6 +54,44 @@ const table = {
       hosts.settings[name] = (hosts.settings[name] ?? 0) + 1;
       await hosts.writePlan();
       await hosts.done('apply', '--yes');
+    },
+  },
+  /** The same for a line of the unit. */
+  tune: {
+    onHost: false,
+    async run(hosts) {
+      hosts.maxOpenFiles += 1;
+      await hosts.writePlan();
+      await hosts.done('apply', '--yes');
+    },
+  },
+  /** Rolls out a unit that can't start, and then corrects the plan. */
+  'bad-unit': {
+    onHost: true,
+    needsHealth: true,
+    undoes: experimentOn,
+    async run(hosts, host) {
+      await hosts.writePlan({ Requires: ['absent.service'] });
+      const rollout = hosts.setup.mode === 'ssh' ? hosts.done('deploy', host.member, '--yes') : hosts.install([host]);
+      const output = await rollout.then(() => 'it succeeds', String);
+      if (!output.includes('rolled back')) throw new Violation('restart', `a bad unit is not rolled back: ${output}`);
+      await untilHealthy(hosts);
+      await hosts.writePlan();
+      await hosts.done('apply', '--yes');
+    },
+  },
+  /** The member is started before its disk is mounted. */
+  'late-disk': {
+    onHost: true,
+    needsHealth: true,
+    undoes: experimentOn,
+    async run(hosts, host) {
+      const { unit } = hosts;
+      const data = `/var/lib/${unit}`;
+      await hosts.run(host, `systemctl stop ${unit}; mv ${data} ${data}.disk; ! systemctl start ${unit}`);
+      // This fails if the member has written to the empty folder.
+      await hosts.run(host, `mv -T ${data}.disk ${data}`);
+      await untilHealthy(hosts);
     },
   },
   /** Adds the portal to the plan, or removes it. */

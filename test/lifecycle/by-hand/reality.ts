@@ -73,7 +73,8 @@ export async function acceptsLeaver(hosts: Hosts): Promise<boolean> {
 async function requirePlanInEffect(hosts: Hosts, when: string): Promise<void> {
   await untilHealthy(hosts);
   for (const host of hosts.all) {
-    const wrong = await wrongSettings(hosts, host);
+    const limit = Number(await host.server.run(`systemctl show -P LimitNOFILE ${hosts.unit}`));
+    const wrong = [...(await wrongSettings(hosts, host)), ...(limit === hosts.maxOpenFiles ? [] : ['LimitNOFILE'])];
     if (wrong.length > 0) throw new Violation('honesty', `${when}, ${host.member} has another ${wrong.join(', ')}`);
   }
   await until(`the portal runs as planned ${when}`, async () => (await portalResponds(hosts)) === hosts.hasPortal);

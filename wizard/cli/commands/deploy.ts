@@ -5,6 +5,7 @@ import { usageError } from '../../errors/usage.js';
 import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
 import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
+import { stepAfterInstallers } from '../../operations/deploy/installer-steps.js';
 import {
   findRevokedUsersAndMembers,
   recoverRevocationsFromCrl,
@@ -150,5 +151,6 @@ async function writeScripts(
   ))
     terminal.result(terminal.path(path));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
-  if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: ${command('bootstrap')}`);
+  const next = await stepAfterInstallers(workspace, members);
+  if (next !== undefined) terminal.say(next);
 }

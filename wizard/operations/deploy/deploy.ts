@@ -19,6 +19,7 @@ import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
+import { forgetRun } from '../../workspace/has-run.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
@@ -123,9 +124,11 @@ export function removeFromHosts(
   consent: UninstallPrompts,
 ): Promise<boolean> {
   const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
-  return withLock(workspace.dir, workspace, () =>
-    withSshPool(workspace, () => uninstallMembers(context, members, consent)),
-  );
+  return withLock(workspace.dir, workspace, async () => {
+    const isDataGone = await withSshPool(workspace, () => uninstallMembers(context, members, consent));
+    if (members.length === workspace.plan.members.length) await forgetRun(workspace.dir);
+    return isDataGone;
+  });
 }
 
 /** Writes an installer for each member, for hosts without SSH. @returns their paths */

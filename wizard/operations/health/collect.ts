@@ -82,7 +82,7 @@ export async function collectClusterStatus(
     ]);
     const releases = await runtimeFor(plan).driver.releases?.(dir);
     const entries = await inventory;
-    const members = (await withFaults(plan, dir, compared)).map((member) => {
+    const members = (await withFaults(workspace, compared)).map((member) => {
       const release = releases?.get(member.name);
       const quorateVersion = versions.get(member.name);
       return {

@@ -54,6 +54,8 @@ export interface Health {
   readonly services: ServiceStatus;
   /** Whether `quorate deploy` has started members. */
   readonly isDeployed: boolean;
+  /** Whether a files-only cluster is known to have run. */
+  readonly hasRun?: boolean;
   /** Whether adopted members still run with their own units and files. */
   readonly awaitsTakeover?: boolean;
   readonly pendingOnHosts: readonly PendingChange[];

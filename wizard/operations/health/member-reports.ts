@@ -3,9 +3,7 @@
 import type { MemberStatus } from '#cluster';
 import { type EtcdClient, formatHexId } from '#cluster';
 import { alarmKinds } from '../../client/maintenance.js';
-import type { Plan } from '../../plan/plan.js';
 import { upCommandLine } from '../../runtime/hints.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 import { compareMemberViews } from './agreement.js';
 import type { MemberReport } from './report.js';
@@ -16,6 +14,9 @@ function stateOf(status: MemberStatus): MemberReport['state'] {
   if (status.leader === 0n) return 'no leader';
   return status.leader === status.header.memberId ? 'leader' : 'follower';
 }
+
+/** Through an SSH tunnel, a refused connection is closed or reset. */
+const isRefused = ({ reason = '' }: MemberReport): boolean => /refused|closed|reset/.test(reason);
 
 type MemberIdentity = Pick<MemberReport, 'name' | 'endpoint' | 'pid'>;
 
@@ -54,11 +55,14 @@ export async function reportMember(client: EtcdClient, member: MemberIdentity): 
 }
 
 /** Explains members that are not healthy by their data, logs and pid files. */
-export async function withFaults(plan: Plan, dir: string, members: readonly MemberReport[]): Promise<MemberReport[]> {
-  const runtime = runtimeFor(plan);
+export async function withFaults(workspace: Workspace, members: readonly MemberReport[]): Promise<MemberReport[]> {
+  const { plan, dir, runtime } = workspace;
   const stopped = await runtime.driver.stoppedMembers(dir);
   const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
-  const faults = new Map((await runtime.driver.diagnose(dir, ill)).map((fault) => [fault.name, fault]));
+  // A login to a host that is down would only cost another timeout.
+  const withHostUp = ill.filter(({ name }) => members.some((each) => each.name === name && isRefused(each)));
+  const lost = (await runtime.driver.findLostData?.(workspace, withHostUp)) ?? [];
+  const faults = new Map([...(await runtime.driver.diagnose(dir, ill)), ...lost].map((fault) => [fault.name, fault]));
   const explained = members.map(async (member): Promise<MemberReport> => {
     const fault = faults.get(member.name);
     if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };

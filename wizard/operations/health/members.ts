@@ -10,7 +10,7 @@ import {
   doctorWarningFinding,
 } from '../../doctor/finding.js';
 import type { Hint, NextStep } from '../../errors/hints.js';
-import { isFilesOnly } from '../../plan/plan.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { type Health, ifReadable } from './health.js';
@@ -45,13 +45,20 @@ export function availabilityProblems(members: readonly MemberReport[], repair: H
 export const areStopped = (members: readonly MemberReport[]): boolean =>
   members.every(({ ended }) => ended !== undefined);
 
-function runningProblems({ plan, cluster, isDeployed, awaitsTakeover }: Health): DoctorFinding[] {
+/** Only the member's log can show why it is down. */
+const repairWithoutSsh = (plan: Plan): Hint => [
+  { text: runtimeFor(plan).texts.restartMember() },
+  { text: 'a member stays down while its data is gone, as when its disk is not mounted' },
+  { text: 'if its data or its host is lost', command: ['recover'] },
+];
+
+function runningProblems({ plan, cluster, isDeployed, hasRun, awaitsTakeover }: Health): DoctorFinding[] {
   const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
   const awaitsDeployment = !isDeployed && ['systemd', 'static-pod'].includes(plan.cluster.run);
   const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
   // Until all members of a new cluster run, none serves.
   const notRunning = `not installed yet${isFilesOnly(plan) ? ' on all hosts' : ''}, or not running`;
-  if (awaitsDeployment && !awaitsTakeover && members.every(({ state }) => state === 'unreachable'))
+  if (awaitsDeployment && !awaitsTakeover && !hasRun && members.every(({ state }) => state === 'unreachable'))
     return [doctorAdvisoryFinding('not-deployed', 'the cluster', notRunning, deploy)];
   if (members.length > 0 && areStopped(members))
     return [doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', start)];
@@ -59,7 +66,8 @@ function runningProblems({ plan, cluster, isDeployed, awaitsTakeover }: Health):
   const joined = members.filter(({ name, state }) => state !== 'unreachable' || !absentMembers.includes(name));
   const hasStopped = joined.some(({ ended }) => ended !== undefined);
   const repair = hasStopped ? [...start, { text: 'if that is not enough', command: ['recover'] }] : recover;
-  const found = availabilityProblems(joined, repair);
+  const isDownWithoutSsh = isFilesOnly(plan) && joined.some(({ state }) => state === 'unreachable');
+  const found = availabilityProblems(joined, isDownWithoutSsh ? repairWithoutSsh(plan) : repair);
   if (!awaitsDeployment || isFilesOnly(plan)) return found;
   return [
     ...found,

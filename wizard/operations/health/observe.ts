@@ -17,6 +17,7 @@ import { enforcementSteps, probeRevocations } from '../../probes/revocations.js'
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { signingKeyFingerprint } from '../../workspace/dir-copy.js';
+import { hasRun } from '../../workspace/has-run.js';
 import { kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { readRotationStage, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
 import { silentReporter } from '../../workspace/session.js';
@@ -77,6 +78,7 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     inventory,
     services,
     isDeployed: await runtime.driver.isDeployed(dir),
+    hasRun: await hasRun(dir),
     awaitsTakeover: runtime.driver.control === 'ssh' && (await runtime.driver.foreignMembers(dir)).length > 0,
     pendingOnHosts: await runtime.driver.pendingChanges(dir),
     outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),

@@ -194,6 +194,7 @@ export class HostDriver implements RolloutDriver {
   }
 
   async hasBadSettings(name: string): Promise<boolean> {
+    if (!this.#started.has(name)) return false;
     const result = await this.#target(name).host.run('has_bad_settings').catch(asHostError);
     return !(result instanceof WizardError);
   }

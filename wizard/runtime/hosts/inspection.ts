@@ -6,7 +6,7 @@ import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { clientUrl, type Member, peerUrl, uncertifiedAddresses } from '../../plan/plan.js';
+import { clientUrl, type Member, peerUrl, plannedEtcdVersion, uncertifiedAddresses } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { replacingDataMarker, restoredFolder } from '../../workspace/layout.js';
@@ -68,6 +68,8 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
     return release;
   };
   return async ({ architecture, release, foreign, data }: HostFacts): Promise<Release | undefined> => {
+    const hasPlannedEtcd = release !== undefined && release.version === plannedEtcdVersion(context.plan);
+    if (hasPlannedEtcd && options.etcd === undefined && foreign === undefined) return undefined;
     const isEmpty = release === undefined && foreign === undefined && data.length === 0;
     return (await releaseFor(architecture, false)) ?? releaseFor(architecture, isEmpty);
   };

@@ -1,10 +1,14 @@
 // The data and the logs of members on hosts.
 
+import { command } from '../../errors/hints.js';
 import { unpackStream } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { type DataFacts, withFreeSpace } from '../data-facts.js';
 import { type ExitReason, lastExitReason, meansLostData } from '../log-patterns.js';
-import { connectAllOrThrow } from '../ssh/connect.js';
+import type { MemberFault } from '../runtime.js';
+import { asHostError, connectAllOrThrow } from '../ssh/connect.js';
+import { withSshPool } from '../ssh/ssh-pool.js';
 import { deployedMembers } from './deployed.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
@@ -39,6 +43,20 @@ export async function inspectHostData(context: HostContext, target: HostWithFact
   const { host } = target;
   const freeBytes = await readFreeBytes(host);
   return withFreeSpace(await classify(context, target), context.layout.dataFolder(host.member), freeBytes);
+}
+
+export async function findLostData(context: HostContext, members: readonly Member[]): Promise<MemberFault[]> {
+  const ask = async (member: Member): Promise<MemberFault[]> => {
+    const host = new Host(context, member);
+    const folder = await host.connection
+      .connect(context.signal)
+      .then(() => host.run('lost_data'))
+      .catch(asHostError);
+    if (typeof folder !== 'string' || folder === '') return [];
+    const why = `its data is gone from ${context.layout.dataFolder(member)}, so it stays down; is its disk mounted?`;
+    return [{ name: member.name, why, next: command('recover'), hasLostData: true }];
+  };
+  return (await withSshPool(context, () => mapConcurrent(members, ask))).flat();
 }
 
 export const downloadData = (host: Host, folder: string): Promise<void> =>

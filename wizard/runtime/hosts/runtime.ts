@@ -88,6 +88,10 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
   },
   readLog: async (session, member, lines) =>
     (await import('./member-data.js')).readHostLog({ ...session, plan, layout }, member, lines),
+  async findLostData(session, members) {
+    if (members.length === 0 || !(await isDeployed(session.dir))) return [];
+    return (await import('./member-data.js')).findLostData({ ...session, plan, layout }, members);
+  },
   stoppedMembers: async () => [],
   async startedMembers(dir) {
     const deployed = await deployedMembers(dir);

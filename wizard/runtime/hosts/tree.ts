@@ -5,6 +5,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pathExists } from '#pki';
 import type { Member, Plan } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { memberTree } from '../../workspace/layout.js';
 import type { HostLayout } from '../host-layout.js';
 
@@ -31,6 +32,14 @@ export async function readMemberTree(dir: string, member: string): Promise<FileC
   return new Map(
     await Promise.all(paths.sort().map(async (path) => [`/${relative(tree, path)}`, await readFile(path)] as const)),
   );
+}
+
+/** Drop-ins that were added to the members' trees, which hosts do not get. Relative to DIR. */
+export async function findDropIns({ plan, dir }: Omit<DeploymentContext, 'layout'>): Promise<string[]> {
+  const paths = await mapConcurrent(plan.members, async ({ name }) =>
+    [...(await readMemberTree(dir, name)).keys()].map((path) => join(memberTree(name), path)),
+  );
+  return paths.flat().filter((path) => /\/etc\/systemd\/system\/[^/]+\.d\//.test(path));
 }
 
 /** With the paths on the host. Units of another engine or instance, which an earlier plan left, may be another cluster's there. */

@@ -52,6 +52,16 @@ const pendingOnHosts = [{ member: 'm1', scope: 'settings' }] as const;
 const states: Record<string, readonly [state: Partial<Health>, codes: string[], tasks: string[]]> = {
   'a healthy cluster': [{}, [], []],
   'a cluster that is not installed': [{ cluster: down, isDeployed: false }, ['not-deployed'], ['install the cluster']],
+  'a cluster that has run without a deployment': [
+    {
+      cluster: down,
+      isDeployed: false,
+      hasRun: true,
+      plan: { ...settled.plan, cluster: { ...settled.plan.cluster, filesOnly: true } },
+    },
+    ['unreachable'],
+    ['repair the cluster'],
+  ],
   'a failed member and unscheduled renewal': [
     { cluster: down, services: { renewal: { scheduled: false } } },
     ['unreachable', 'renewal-unscheduled'],

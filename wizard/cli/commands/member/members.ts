@@ -3,6 +3,7 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { reconcileUsersAndReport } from '../../../operations/credentials/reconcile-report.js';
+import { etcdVersionForNewHost } from '../../../operations/deploy/installer-steps.js';
 import type { MembershipOptions } from '../../../operations/members/add.js';
 import { addMember, deployMembershipChange, type JoinOutcome } from '../../../operations/members/add.js';
 import { describeMemberRemoval, removeMember } from '../../../operations/members/remove.js';
@@ -98,8 +99,10 @@ async function concludeAdding(
   if (added === 'voter') return exitCodes.done;
   const member = plan.members.find((each) => each.name === name);
   terminal.say(`${name} was added as a learner. To start it on its host:`);
-  if (member !== undefined && given.json !== true)
-    terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced));
+  if (member !== undefined && given.json !== true) {
+    const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
+    terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd));
+  }
   const address = String(given.address ?? member?.host);
   terminal.say(`then, to promote it to a voter: ${command('member add', name, address)}`);
   return exitCodes.pending;

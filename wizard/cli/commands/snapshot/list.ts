@@ -29,6 +29,8 @@ export async function snapshotListCommand(context: Context, { json }: Options<'s
   ]);
   if (json === true) terminal.json({ backups: entries, unreachable });
   else if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);
+  else if (unreachable.length > 0)
+    terminal.say(`not all hosts could be asked; ${command('status')} names the newest backup on a host`);
   else terminal.say(`found no backup; ${command('upkeep')} saves one in ${backupFolder(plan, dir)}`);
   for (const { error } of backups) if (error !== undefined) terminal.warn(error);
   for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);

@@ -17,7 +17,18 @@ const removeEtcd = 'systemctl stop etcd other; rm -rf /data /etc/systemd/system/
 const clientsAt = (url: string): string => `--listen-client-urls ${url} --advertise-client-urls ${url}`;
 const otherPorts = `${clientsAt('http://127.0.0.1:3379')} --listen-peer-urls http://127.0.0.1:3380`;
 
-const refusals: readonly (readonly [condition: string, commands: string, message: RegExp])[] = [
+type Refusal = readonly [condition: string, commands: string, message: RegExp, undo?: string];
+
+const oldSystemd = `printf '#!/bin/sh\\n[ "$1" != --version ] || exec echo systemd 239\\nexec /usr/bin/systemctl "$@"\\n' |
+  install /dev/stdin /usr/local/bin/systemctl`;
+
+const refusals: readonly Refusal[] = [
+  ['no tar', 'mv /usr/bin/tar /root', /these commands are missing: tar/, 'mv /root/tar /usr/bin'],
+  ['an old systemd', oldSystemd, /its systemd 239 is older than 247/, 'rm /usr/local/bin/systemctl'],
+  ['a small disk', 'mount -t tmpfs -o size=100m disk /var/lib', /only 0\.1 GB of disk space/, 'umount /var/lib'],
+  ['a read-only /opt', 'mount -t tmpfs -o ro disk /opt', /\/opt\/etcd is on a read-only/, 'umount /opt'],
+  ['a link as its data folder', 'ln -s /srv /var/lib/etcd', /symbolic link to \/srv/, 'rm /var/lib/etcd'],
+  ['data of unknown origin', 'mkdir -p /var/lib/etcd/member', /data of another installation/, 'rm -r /var/lib/etcd'],
   ['another program on the client port', startEtcd('other'), /port 2379 is in use by another program/],
   [
     'another etcd that responds at the health port',
@@ -55,10 +66,10 @@ const siteOf = shared(async (t) => {
   return { host, admin, network };
 });
 
-for (const [condition, commands, message] of refusals)
+for (const [condition, commands, message, undo = removeEtcd] of refusals)
   onServers.serial(`both routes refuse a host with ${condition}, and leave it unchanged`, async (t) => {
     const { host, admin } = await siteOf(t);
-    t.teardown(() => host.run(removeEtcd));
+    t.teardown(() => host.run(undo));
     await host.run(commands);
     const before = await stateOf(host);
     await t.throwsAsync(host.run('sh install.sh'), { message });
@@ -66,6 +77,20 @@ for (const [condition, commands, message] of refusals)
     t.is(await stateOf(host), before);
     t.is(await host.run('ls /opt'), '');
   });
+
+onServers.serial('both routes leave an etcd that has keys alone when they install the included store', async (t) => {
+  const { host, network } = await siteOf(t);
+  const admin = await folderWithPlan(t, network, { engine: 'included' });
+  await copyInstaller(admin, host, 'included.sh');
+  t.teardown(() => host.run(removeEtcd));
+  await host.run(`${startEtcd('etcd', '--listen-metrics-urls http://127.0.0.1:2381')}; ./etcdctl put a 1`);
+  const before = await stateOf(host);
+  const message = /port 2379 is in use.*port 2381 is in use/s;
+  await t.throwsAsync(host.run('sh included.sh'), { message });
+  t.regex(await refused(t, admin, 'deploy', '--yes'), message);
+  t.is(await stateOf(host), before);
+  t.is(await host.run('./etcdctl get a'), 'a\n1\n');
+});
 
 const replaceable = {
   'has no keys': startEtcd('etcd'),
@@ -79,10 +104,12 @@ for (const [condition, commands] of Object.entries(replaceable))
       const admin = await folderWithPlan(t, network, { engine: 'etcd' });
       await host.run(commands);
       const unit = await host.run('cat /etc/systemd/system/etcd.service');
-      if (route === 'deploy') await admin.done('deploy', '--yes', ...programOf('etcd'));
+      const warning = /warning: .*its data (is|are) kept/;
+      if (route === 'deploy') t.regex(await admin.done('deploy', '--yes', ...programOf('etcd')), warning);
       await copyInstaller(admin, host, 'replace.sh', ...programOf('etcd'));
       t.teardown(() => host.run(`sh replace.sh --uninstall --data; ${removeEtcd}`));
-      if (route !== 'deploy') t.regex(await host.run('sh replace.sh'), /m1 is healthy/);
+      if (route !== 'deploy')
+        t.regex(await host.run('sh replace.sh 2>&1'), new RegExp(`${warning.source}.*m1 is healthy`, 's'));
       const app = await clientOf(t, network, admin, 'app');
       t.is(await app('put', '/app/a', '1'), 'OK');
       t.is(await host.run('cat /etc/systemd/system/etcd.service.before-quorate'), unit);
