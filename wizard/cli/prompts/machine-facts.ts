@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { findEtcdTool } from '../../engine/etcd-tools.js';
 import type { WizardError } from '../../errors/errors.js';
@@ -43,13 +42,6 @@ export interface InterviewEnvironment {
   readonly checks: SetupChecks;
   /** Whether the command line has decided the cluster's name. */
   readonly knowsName?: boolean;
-}
-
-/** This machine's externally reachable address, preferably IPv4; undefined if it has none. */
-export function detectHostAddress(): string | undefined {
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  const others = all.filter(({ internal, address }) => !internal && !address.toLowerCase().startsWith('fe80:'));
-  return (others.find(({ family }) => family === 'IPv4') ?? others[0])?.address;
 }
 
 /** Inspects this machine without changing anything. */

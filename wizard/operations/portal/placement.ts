@@ -9,9 +9,13 @@ import { isOwnHost } from '../../runtime/ssh/this-machine.js';
 
 /** Advice for a plan whose `portal.host` is the host of a remote member, but which lacks `portal.member`. */
 export async function portalPlacementAdvice({ cluster, members, portal }: Plan): Promise<string | undefined> {
-  if (portal === undefined || portal.member !== undefined || !canRunPortal(cluster)) return undefined;
+  if (portal === undefined || portal.member !== undefined) return undefined;
+  if (!canRunPortal(cluster) && cluster.run !== 'static-pod') return undefined;
   const addresses = [portal.host, ...(await resolveHost(portal.host))].map(canonicalHost);
   const member = members.find(({ host }) => addresses.includes(canonicalHost(host)));
   if (member === undefined || addresses.some(isOwnHost)) return undefined;
-  return `portal.host is the host of ${member.name}, not this machine; to run the portal there, set portal.member to ${member.name} in the plan, then: ${command('deploy')}`;
+  const remedy = canRunPortal(cluster)
+    ? `to run the portal there, set portal.member to ${member.name} in the plan, then: ${command('deploy')}`
+    : `to run the portal here, name this machine: ${command('portal --detach --host ADDRESS')}`;
+  return `portal.host is the host of ${member.name}, not this machine; ${remedy}`;
 }

@@ -11,16 +11,18 @@ import { probePort } from '../../../runtime/ports.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { resolveHost } from '../../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../../runtime/ssh/this-machine.js';
+import { detectHostAddress } from '../../../util/host-address.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Context } from '../../command.js';
-import { detectHostAddress } from '../../prompts/machine-facts.js';
 
 const portsTried = 20;
 
 /** Where a first portal can be started: beside a member, or else on a free port of this machine. */
 export async function placeNewPortal(plan: Plan): Promise<PortalPlacement> {
   if (canRunPortal(plan.cluster)) return {};
-  const host = runtimeFor(plan).layout.sharesAddresses ? undefined : (detectHostAddress() ?? 'localhost');
+  const host = runtimeFor(plan).layout.sharesAddresses
+    ? undefined
+    : (detectHostAddress(plan.members[0]?.host) ?? 'localhost');
   for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
     if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
   return { host };
