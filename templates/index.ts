@@ -35,6 +35,7 @@ export {
   monitoringFiles,
   prometheusConfiguration,
 } from './monitoring/prometheus.js';
+export type { PodFields } from './pod-fields.js';
 export {
   environmentFile,
   markdownCode,
@@ -48,6 +49,7 @@ export {
 } from './quoting.js';
 export { completionScripts, completionSubcommand, shells } from './shell-completion.js';
 export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
+export { type Directives, directiveValues, isSingleUnitLine, type UnitDirectives } from './unit-directives.js';
 export {
   type CertificateUnits,
   certificateUnits,

@@ -14,6 +14,10 @@ export interface InstalledFile {
 export interface InstallSteps {
   /** Markdown: what a host has to have already. */
   readonly requirements: string;
+  /** For static pods: the kubelet's folder. The portal then runs on the administrator's machine. */
+  readonly manifestFolder?: string;
+  /** Markdown: how the plan changes the unit or the pod. */
+  readonly tuning: string;
   /** Markdown: which program the installers have, and how to choose another. */
   readonly release: string;
   /** The options of `deploy --script` that only a new host needs. */
@@ -44,6 +48,23 @@ function table(headings: readonly string[], rows: readonly (readonly string[])[]
 const writeCommand = (options: readonly string[]): string =>
   ['quorate deploy --script .', ...options, '--dir ..'].join(' ');
 
+const kubeletParagraphs = (manifestFolder: string): readonly string[] => [
+  '## Before you begin',
+  'A host that is not a Kubernetes node needs containerd, or CRI-O with podman, and a kubelet in standalone mode.\n' +
+    'Run `kubelet --config kubelet.yaml` there as a service that starts at boot, with this file:',
+  `\`\`\`yaml
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+address: 127.0.0.1
+authentication: { anonymous: { enabled: false }, webhook: { enabled: false } }
+authorization: { mode: AlwaysAllow }
+cgroupDriver: systemd # that of the container runtime
+containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
+staticPodPath: ${manifestFolder}
+\`\`\``,
+  "The members' logs are in `/var/log/pods/`. If a pod does not appear, the kubelet's log says why.",
+];
+
 function installParagraphs({ members, release, firstOptions }: InstallGuide): readonly string[] {
   const rows = members.map(({ name, host, ports }) => [
     markdownCode(host),
@@ -69,16 +90,38 @@ const authParagraphs = ({ startsWithAuth }: InstallGuide): readonly string[] => 
     : '**Until this step, every certificate of the CA can read and write all keys.**',
   "This machine has to reach the members' client ports:",
   codeBlock('quorate bootstrap --yes --dir ..'),
-  'Each user has a client kit in `../users/`, with a README. `quorate invite NAME --role ROLE --dir ..` invites a person.\n' +
-    'The first invitation adds a portal to one host, which then needs a new installer and another open port.\n' +
-    '`quorate user remove NAME --dir ..` ends the access of either.',
 ];
 
-function backupParagraphs({ hostBackups }: InstallGuide): readonly string[] {
+const inviteCommand = 'quorate invite NAME --role ROLE --dir ..';
+
+const portalOnHost: readonly string[] = [
+  codeBlock(inviteCommand),
+  'The first invitation adds a portal to one host, which then needs a new installer and another open port.',
+];
+
+const portalOnThisMachine: readonly string[] = [
+  codeBlock('quorate portal --detach --dir ..', inviteCommand),
+  'The portal runs on this machine, by default on port 8443. Invited users have to reach it to get and renew their\n' +
+    'certificates, so start it again after a reboot. If they know this machine by another address, add `--host ADDRESS`.',
+];
+
+const accessParagraphs = ({ manifestFolder }: InstallGuide): readonly string[] => [
+  '## Give access',
+  'Each user of the plan has a client kit in `../users/`, with a README. To invite a person:',
+  ...(manifestFolder === undefined ? portalOnHost : portalOnThisMachine),
+  '`quorate user remove NAME --dir ..` ends the access of either.',
+];
+
+function backupParagraphs({ hostBackups, manifestFolder }: InstallGuide): readonly string[] {
   if (hostBackups === undefined)
     return [
       'The hosts save no backups. To schedule backups and defragmentation on this machine:',
       codeBlock('quorate upkeep --install --dir ..'),
+      ...(manifestFolder === undefined
+        ? [
+            'Or set `upkeep.onHosts: true` in the plan and run new installers, which add a timer and Quorate to each host.',
+          ]
+        : []),
     ];
   const { folder, everyHours } = hostBackups;
   return [
@@ -86,13 +129,15 @@ function backupParagraphs({ hostBackups }: InstallGuide): readonly string[] {
   ];
 }
 
-const changeParagraphs = ({ isLongLived }: InstallGuide): readonly string[] => [
+const changeParagraphs = ({ isLongLived, tuning }: InstallGuide): readonly string[] => [
   '## Change the cluster',
   'Edit `../quorate.yaml`. For users and roles, `quorate apply --dir ..` is enough.\n' +
-    '**All else takes effect only with new installers**: settings, the portal for `quorate invite`, revocations and renewals.',
+    '**All else takes effect only with new installers**: settings, revocations and renewals.',
+  tuning,
   codeBlock(writeCommand([])),
   'Run them as in step 2, on one host at a time, and stop if one fails. An installer changes only what differs.\n' +
-    'If its member needs a restart, it waits until that is healthy again. `quorate plan --live --dir ..` shows what is left.',
+    'If its member needs a restart, it waits until that is healthy again. `quorate plan --live --dir ..` shows what is left.\n' +
+    'It refuses a restart that would cost the quorum, as while another member is down. `--ignore-quorum` accepts that outage.',
   isLongLived
     ? "The members' certificates last as long as the CA. `quorate status` announces its expiry a year ahead."
     : 'Before the day that `quorate status` names, run `quorate cert renew --all --dir ..` and new installers.\n' +
@@ -118,12 +163,14 @@ const fileParagraphs = ({ files, byOtherTools }: InstallGuide): readonly string[
 ];
 
 export function installGuide(guide: InstallGuide): string {
-  const { cluster, requirements, keepsHistory } = guide;
+  const { cluster, requirements, manifestFolder, keepsHistory } = guide;
   const paragraphs = [
     `# Install the cluster ${cluster}`,
     `${requirements} Run the \`quorate\` commands in this folder.`,
+    ...(manifestFolder === undefined ? [] : kubeletParagraphs(manifestFolder)),
     ...installParagraphs(guide),
     ...authParagraphs(guide),
+    ...accessParagraphs(guide),
     '## Back up',
     ...backupParagraphs(guide),
     ...(keepsHistory ? [] : ['The members compact the history of keys themselves (`auto-compaction-retention`).']),

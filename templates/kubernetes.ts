@@ -1,4 +1,5 @@
-import { Scalar, stringify } from 'yaml';
+import { Scalar, stringify, YAMLMap } from 'yaml';
+import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.js';
 import { TemplateError, type Variables } from './quoting.js';
 
 /** A member as a static pod, which the kubelet starts from a file, without the API server. */
@@ -17,6 +18,10 @@ export interface StaticPod {
   readonly metricsPort: number;
   /** Whether the member listens on a port below 1024. */
   readonly lowPort?: boolean;
+  /** A symbolic link to the member's data. While it exists and its target does not, the member does not start. */
+  readonly dataLink?: string;
+  /** They override or extend the pod's defaults. */
+  readonly fields?: PodFields;
 }
 
 /** @internal Quotes a value, because YAML parsers differ on what needs quotes. */
@@ -30,41 +35,55 @@ export function doubleQuotedScalar(value: string): Scalar {
 export const yamlDocuments = (documents: readonly object[]): string =>
   documents.map((document) => stringify(document, { version: '1.1', lineWidth: 0 })).join('---\n');
 
-/** Without a host, the kubelet probes the address of the pod. */
-interface ProbeTarget {
-  readonly host?: string;
-  readonly port: number;
+/** @internal The member's variables, and then the user's. */
+export function containerVariables(variables: Variables, { env = [] }: PodFields): readonly object[] {
+  const own = Object.entries(variables).map(([name, value]) => ({ name, value }));
+  return [...own, ...env].map(({ name, value }) => ({ name, value: doubleQuotedScalar(value) }));
 }
 
-const probe = (path: string, { host, port }: ProbeTarget, timing: object): object => ({
-  httpGet: { host, path, port, scheme: 'HTTP' },
-  timeoutSeconds: 15,
-  ...timing,
-});
+/** The host scripts find the container's image by its line, which a label named `image` must not resemble. */
+function withQuotedImageKey(entries: Readonly<Record<string, string>>): YAMLMap {
+  const map = new YAMLMap();
+  for (const [key, value] of Object.entries(entries)) map.set(key === 'image' ? doubleQuotedScalar(key) : key, value);
+  return map;
+}
 
-// The timings of kubeadm's etcd pod, which tolerate slow disks.
-export const containerProbes = (target: ProbeTarget): object => ({
-  startupProbe: probe('/readyz', target, { periodSeconds: 10, failureThreshold: 24 }),
-  livenessProbe: probe('/livez', target, { periodSeconds: 10, failureThreshold: 8 }),
-  readinessProbe: probe('/readyz', target, { periodSeconds: 1, failureThreshold: 3 }),
-});
+/** Without an API server, priorityClassName is not resolved to a number. */
+const builtInPriorities: ReadonlyMap<string, number> = new Map([
+  ['system-node-critical', 2_000_001_000],
+  ['system-cluster-critical', 2_000_000_000],
+]);
+
+const staticPodHeader = `# Runs one member of the cluster. The kubelet starts it from this file, without an API server.
+# Written by Quorate, and replaced by updates. Changes belong in the plan:
+#   cluster.pod       labels, annotations, variables, resources, priority, security context, the probes' timing
+#   cluster.settings  etcd's flags, which are the variables below
+#   cluster.image     the image
+# It uses the host's network, and is probed on the loopback address. It runs as root, which owns the host's keys.
+# A volume data-check keeps it from starting while its data is missing, as when a disk is not mounted.
+# Keep no copy of this file in the kubelet's folder: the kubelet would read that too.
+`;
 
 /** The manifest for the kubelet's staticPodPath. */
 export function staticPod(pod: StaticPod): string {
+  const { fields = {} } = pod;
+  const { labels, annotations, priorityClassName = 'system-node-critical' } = fields;
+  const capabilities = ['DAC_OVERRIDE', ...(pod.lowPort === true ? ['NET_BIND_SERVICE'] : [])];
   const logFolders = pod.logFolder === undefined ? [] : [pod.logFolder];
+  const dataLinks = pod.dataLink === undefined ? [] : [pod.dataLink];
   const manifest = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
       name: pod.name,
       namespace: 'kube-system',
-      labels: { component: pod.component, tier: 'control-plane' },
+      labels: withQuotedImageKey({ component: pod.component, tier: 'control-plane', ...labels }),
+      annotations: annotations && withQuotedImageKey(annotations),
     },
     spec: {
       hostNetwork: true,
-      priorityClassName: 'system-node-critical',
-      // Without an API server, priorityClassName is not resolved to a number.
-      priority: 2_000_001_000,
+      priorityClassName,
+      priority: builtInPriorities.get(priorityClassName),
       securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
       containers: [
         {
@@ -72,23 +91,20 @@ export function staticPod(pod: StaticPod): string {
           image: pod.image,
           imagePullPolicy: 'IfNotPresent',
           command: pod.command.map(doubleQuotedScalar),
-          env: Object.entries(pod.variables).map(([name, value]) => ({ name, value: doubleQuotedScalar(value) })),
-          resources: { requests: { cpu: '100m', memory: '100Mi' } },
-          ...containerProbes({ host: '127.0.0.1', port: pod.metricsPort }),
+          env: containerVariables(pod.variables, fields),
+          resources: containerResources({ cpu: '100m', memory: '100Mi' }, fields),
+          ...containerProbes({ host: '127.0.0.1', port: pod.metricsPort }, fields),
           securityContext: {
             // The host's keys belong to root. The data may belong to another user, from an etcd that ran there before.
             runAsUser: 0,
             runAsGroup: 0,
-            allowPrivilegeEscalation: false,
-            capabilities: {
-              drop: ['ALL'],
-              add: ['DAC_OVERRIDE', ...(pod.lowPort === true ? ['NET_BIND_SERVICE'] : [])],
-            },
+            ...containerSecurity(capabilities, fields),
           },
           volumeMounts: [
             { name: 'certificates', mountPath: pod.certificateFolder, readOnly: true },
             { name: 'data', mountPath: pod.dataFolder },
             ...logFolders.map((mountPath) => ({ name: 'logs', mountPath })),
+            ...dataLinks.map(() => ({ name: 'data-check', mountPath: '/run/data-check', readOnly: true })),
           ],
         },
       ],
@@ -96,10 +112,11 @@ export function staticPod(pod: StaticPod): string {
         { name: 'certificates', hostPath: { path: pod.certificateFolder, type: 'Directory' } },
         { name: 'data', hostPath: { path: pod.dataFolder, type: 'DirectoryOrCreate' } },
         ...logFolders.map((path) => ({ name: 'logs', hostPath: { path, type: 'DirectoryOrCreate' } })),
+        ...dataLinks.map((path) => ({ name: 'data-check', hostPath: { path, type: 'DirectoryOrCreate' } })),
       ],
     },
   };
-  return yamlDocuments([manifest]);
+  return staticPodHeader + yamlDocuments([manifest]);
 }
 
 /** A certificate as a Kubernetes Secret. */

@@ -1,6 +1,7 @@
 // The manifests of a cluster that runs as a StatefulSet.
 
-import { containerProbes, doubleQuotedScalar, yamlDocuments } from './kubernetes.js';
+import { containerVariables, doubleQuotedScalar, yamlDocuments } from './kubernetes.js';
+import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.js';
 import type { Variables } from './quoting.js';
 
 export interface StatefulSet {
@@ -20,11 +21,10 @@ export interface StatefulSet {
   readonly volumeFolder: string;
   readonly storage: string;
   readonly storageClass?: string | undefined;
-  readonly pod: {
+  readonly pod: PodFields & {
     readonly imagePullSecrets?: readonly string[];
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly tolerations?: readonly object[];
-    readonly priorityClassName?: string;
     readonly runAsUser?: number | 'auto';
   };
 }
@@ -43,7 +43,7 @@ const objectOf = (apiVersion: string, kind: string, { name, namespace }: Named) 
 });
 
 function containerOf(set: StatefulSet): object {
-  const variables = Object.entries(set.variables).map(([name, value]) => ({ name, value: doubleQuotedScalar(value) }));
+  const variables = containerVariables(set.variables, set.pod);
   return {
     name: set.command[0],
     image: set.image,
@@ -52,9 +52,13 @@ function containerOf(set: StatefulSet): object {
     envFrom: [{ configMapRef: { name: set.name } }],
     env: [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }, ...variables],
     ports: Object.entries(set.ports).map(([name, containerPort]) => ({ name, containerPort })),
-    resources: { requests: { cpu: '100m', memory: '256Mi' } },
-    ...containerProbes({ port: set.ports.metrics }),
-    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+    resources: containerResources({ cpu: '100m', memory: '256Mi' }, set.pod),
+    ...containerProbes({ port: set.ports.metrics }, set.pod),
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: true,
+      ...containerSecurity([], set.pod),
+    },
     volumeMounts: [
       { name: 'certificates', mountPath: set.secretFolder, readOnly: true },
       { name: 'data', mountPath: set.volumeFolder },
@@ -111,7 +115,10 @@ export function statefulSetManifests(set: StatefulSet): string {
     // OrderedReady would deadlock: no member is ready without a quorum.
     podManagementPolicy: 'Parallel',
     selector: selector(),
-    template: { metadata: { labels: labelsOf(name) }, spec: podOf(set) },
+    template: {
+      metadata: { labels: { ...set.pod.labels, ...labelsOf(name) }, annotations: set.pod.annotations },
+      spec: podOf(set),
+    },
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
   };
   return yamlDocuments([

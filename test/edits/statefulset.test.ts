@@ -11,7 +11,7 @@ async function renderedValue({ planFile }: Cluster, path: string): Promise<unkno
   const [manifests] = runtimeFor(plan).layout.clusterFiles?.() ?? [];
   const objects = parseAllDocuments(manifests?.content ?? '').map((document) => document.toJS());
   const statefulSet = objects.find(({ kind }) => kind === 'StatefulSet');
-  return path.split('.').reduce((node, key) => node?.[key], statefulSet);
+  return path.split('.').reduce((node, key) => (Array.isArray(node) ? node.at(Number(key)) : node?.[key]), statefulSet);
 }
 
 test('edits of a StatefulSet reach its manifest', async (t) => {

@@ -15,6 +15,9 @@ const unit: MemberUnit = {
   finalExitCode: 3,
   environmentFile: '/etc/quorate/member.env',
   user: 'quorate',
+  dataLink: '/etc/quorate/.data',
+  readinessPorts: { client: 2379, peer: 2380 },
+  directives: { Unit: { After: ['time-sync.target'] }, Service: { CPUQuota: '50%', IOAccounting: true } },
 };
 
 const certificates: CertificateUnits = {
@@ -65,13 +68,7 @@ systemd.test('systemd rates the exposure of a member as ok', (t) => {
 
 test("a unit keeps keys from the member's disk rights, restarts it, and lets V8 compile", (t) => {
   const text = memberUnit(unit);
-  for (const line of [
-    'User=quorate',
-    'CapabilityBoundingSet=',
-    'Restart=on-failure',
-    'LimitNOFILE=65536',
-    'Type=exec',
-  ]) {
+  for (const line of ['User=quorate', 'CapabilityBoundingSet=', 'Restart=always', 'LimitNOFILE=65536', 'Type=exec']) {
     t.true(text.split('\n').includes(line), line);
   }
   t.false(text.includes('MemoryDenyWriteExecute'));
@@ -82,6 +79,8 @@ for (const value of ['a\nExecStartPre=/bin/id', 'a\0', 'a\r']) {
     t.throws(() => memberUnit({ ...unit, description: value }), { instanceOf: TemplateError });
     t.throws(() => memberUnit({ ...unit, command: ['quorate', value] }), { instanceOf: TemplateError });
     t.throws(() => memberUnit({ ...unit, user: value }), { instanceOf: TemplateError });
+    for (const Service of [{ Nice: `${value}1` }, { [value]: 1 }, { Nice: '1\\' }])
+      t.throws(() => memberUnit({ ...unit, directives: { Service } }), { instanceOf: TemplateError });
     t.throws(() => certificateUnits({ ...certificates, files: [value] }), { instanceOf: TemplateError });
   });
 }

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const programs = ['quorate', 'etcd', 'systemd-sysusers', 'install', 'mv', 'sleep', 'systemctl'];
+const programs = ['quorate', 'etcd', 'systemd-sysusers', 'install', 'mv', 'sh', 'sleep', 'timeout', 'systemctl'];
 
 /** systemd's own opinion on units, by file name, in a file system that holds nothing but systemd's units and the programs. */
 export function verified(units: Readonly<Record<string, string>>): {

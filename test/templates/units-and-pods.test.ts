@@ -5,6 +5,7 @@ import { parseEnv } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parse, parseAllDocuments } from 'yaml';
 import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
+import { WizardError } from '../../wizard/errors/errors.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { Plan } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
@@ -348,9 +349,11 @@ for (const installation of installations) {
       [{ dataDir: '/mnt/own' }, '/mnt/own'],
     ] as const) {
       const files = renderHost(createPlan({ ...cluster, ...shared }, member));
+      const [check, create] = readUnit(files, `${service}.service`).ExecStartPre?.split('\n') ?? [];
+      t.true(check?.includes(`test -e /etc/${prefix}/.data `));
+      t.is(create, `+install -d -m 0700 -o ${service} -g ${service} ${data}`);
       t.like(readUnit(files, `${service}.service`), {
         RequiresMountsFor: data,
-        ExecStartPre: `+install -d -m 0700 -o ${service} -g ${service} ${data}`,
         ReadWritePaths: `-${data}`,
         LogsDirectory: service,
       });
@@ -386,3 +389,181 @@ for (const engine of engineNames)
         ETCD_LISTEN_METRICS_URLS: 'http://0.0.0.0:3381',
       });
     });
+
+// What public units and manifests set, each with the plan that reproduces it or the reason why none does.
+
+const service = (Service: object) => ({ systemd: { Service } });
+const pod = (fields: object) => ({ run: 'static-pod', pod: fields });
+const metrics = (url: string) => ({ settings: { 'listen-metrics-urls': url } });
+
+/** `expected` has directives of the unit and variables of its environment file. */
+const unitCases: readonly (readonly [title: string, cluster: object, expected: Variables, member?: object])[] = [
+  [
+    "etcd's flags",
+    { settings: { 'heartbeat-interval': 150, 'strict-reconfig-check': true } },
+    { ETCD_HEARTBEAT_INTERVAL: '150', ETCD_STRICT_RECONFIG_CHECK: 'true' },
+  ],
+  [
+    'a further mount',
+    { dataDir: '/srv/a', systemd: { Unit: { RequiresMountsFor: '/var/log' } } },
+    { RequiresMountsFor: '/srv/a\n/var/log' },
+  ],
+  ['the open files limit', service({ LimitNOFILE: 40_000 }), { LimitNOFILE: '40000' }],
+  ['OOM protection', service({ OOMScoreAdjust: -999 }), { OOMScoreAdjust: '-999' }],
+  ['the log output', service({ SyslogIdentifier: '%p-store' }), { SyslogIdentifier: '%p-store' }],
+  ['metrics for other hosts', metrics('http://0.0.0.0:2381'), { ETCD_LISTEN_METRICS_URLS: 'http://0.0.0.0:2381' }],
+  ['readiness by notification', service({ Type: 'notify' }), { Type: 'notify', ExecStartPost: undefined }],
+  [
+    'the restart policy',
+    service({ Restart: 'on-failure', RestartSec: '1min 5s' }),
+    { Restart: 'on-failure', RestartSec: '1min 5s' },
+  ],
+  [
+    'priorities',
+    service({ Nice: -10, IOSchedulingPriority: 0, CPUQuota: '150%' }),
+    { Nice: '-10', IOSchedulingPriority: '0', CPUQuota: '150%' },
+  ],
+  [
+    'ordering',
+    { systemd: { Unit: { After: ['time-sync.target', 'ufw.service'] } } },
+    { After: 'network-online.target quorate-certificates.service\ntime-sync.target\nufw.service' },
+  ],
+  ['memory', service({ MemoryLow: '200M', MemoryMax: '4G' }), { MemoryLow: '200M', MemoryMax: '4G' }],
+  [
+    'variables',
+    service({ Environment: ['GOMAXPROCS=4', '"A=b ETCD_C=d"'] }),
+    { Environment: 'GOMAXPROCS=4\n"A=b ETCD_C=d"' },
+  ],
+  ['a weaker sandbox', service({ PrivateDevices: false }), { PrivateDevices: 'no', PrivateTmp: 'yes' }],
+  ["one member's own value", service({ Nice: 1, IOWeight: 500 }), { Nice: '2', IOWeight: '500' }, service({ Nice: 2 })],
+];
+
+for (const [title, cluster, expected, member] of unitCases)
+  test(`the plan sets in a unit: ${title}`, (t) => {
+    for (const { cluster: engine, service: name } of installations.slice(0, 2)) {
+      const files = renderHost(createPlan({ ...engine, ...cluster }, member));
+      t.like(
+        { ...readUnit(files, `${name}.service`), ...parseEnv(files.get('/etc/quorate/member.env') ?? '') },
+        expected,
+      );
+    }
+  });
+
+const pinnedImage = `registry.example/etcd@sha256:${'a'.repeat(64)}`;
+
+const podCases: readonly (readonly [title: string, cluster: object, expected: object])[] = [
+  ['registry and digest', { image: pinnedImage }, { container: { image: pinnedImage } }],
+  ["etcd's version", { etcdVersion: '3.5.21' }, { container: { image: 'gcr.io/etcd-development/etcd:v3.5.21' } }],
+  [
+    'metrics for other hosts',
+    metrics('http://10.0.0.1:2381'),
+    { variables: { ETCD_LISTEN_METRICS_URLS: 'http://127.0.0.1:2381,http://10.0.0.1:2381' } },
+  ],
+  [
+    'a request',
+    pod({ resources: { requests: { memory: '1Gi' } } }),
+    { container: { resources: { requests: { cpu: '100m', memory: '1Gi' } } } },
+  ],
+  [
+    'a limit below the default request',
+    pod({ resources: { limits: { cpu: '50m' } } }),
+    { container: { resources: { requests: { cpu: undefined }, limits: { cpu: '50m' } } } },
+  ],
+  [
+    'labels and annotations',
+    pod({ labels: { tier: 'data', image: 'a' }, annotations: { 'prometheus.io/scrape': 'true', image: 'b' } }),
+    {
+      metadata: {
+        labels: { component: 'etcd', tier: 'data', image: 'a' },
+        annotations: { 'prometheus.io/scrape': 'true' },
+      },
+    },
+  ],
+  ['variables', pod({ env: [{ name: 'GOGC', value: '50' }] }), { variables: { GOGC: '50', ETCD_NAME: 'db1' } }],
+  [
+    'probes',
+    pod({ livenessProbe: { timeoutSeconds: 3 } }),
+    { container: { livenessProbe: { timeoutSeconds: 3, periodSeconds: 10, httpGet: { path: '/livez' } } } },
+  ],
+  [
+    'privileges',
+    pod({ securityContext: { privileged: true, capabilities: { add: ['SYS_NICE'] } } }),
+    {
+      container: {
+        securityContext: {
+          privileged: true,
+          allowPrivilegeEscalation: true,
+          capabilities: { add: ['DAC_OVERRIDE', 'SYS_NICE'] },
+        },
+      },
+    },
+  ],
+  ['a built-in priority', pod({ priorityClassName: 'system-cluster-critical' }), { spec: { priority: 2_000_000_000 } }],
+  [
+    'another priority',
+    pod({ priorityClassName: 'high' }),
+    { spec: { priorityClassName: 'high', priority: undefined } },
+  ],
+];
+
+for (const [title, cluster, expected] of podCases)
+  test(`the plan sets in a static pod: ${title}`, (t) => {
+    const files = renderHost(createPlan({ engine: 'etcd', run: 'static-pod', ...cluster }));
+    const found = readPod(files);
+    t.like({ ...found, variables: variablesOf(found.container) }, expected);
+    t.is(files.get(found.path ?? '')?.match(/^ *image: /gm)?.length, 1, 'the host script finds one image');
+  });
+
+/** `expected` matches `PATH: PROBLEM; HINT`. */
+const refusals: readonly (readonly [cluster: object, expected: RegExp])[] = [
+  [service({ ExecStart: '/opt/etcd' }), /^cluster.systemd.Service.ExecStart: Quorate manages.*link it/],
+  [service({ User: 'root' }), /Service.User: .*account can't be chosen/],
+  [service({ EnvironmentFile: '/etc/default/etcd' }), /EnvironmentFile: Quorate manages/],
+  [service({ Environment: ['A=1', 'B=2 "ETCD_NAME=x"'] }), /Environment: Quorate manages ETCD_NAME/],
+  [service({ Environment: '\\x45TCD_NAME=x' }), /Environment: is not a list of NAME=VALUE/],
+  [service({ Environment: '"A=1' }), /Environment: is not a list of NAME=VALUE/],
+  [service({ Environment: { A: 1 } }), /Environment: must be text/],
+  [service({ UnsetEnvironment: 'ETCD_CLIENT_CERT_AUTH' }), /Quorate manages ETCD_CLIENT_CERT_AUTH/],
+  [service({ ExecStartPre: [' ', 'true'] }), /ExecStartPre: an empty value/],
+  [service({ SyslogIdentifier: 'a\nUser=root' }), /SyslogIdentifier: has a control character/],
+  [service({ SyslogIdentifier: 'a\\ ' }), /SyslogIdentifier: .*ends with a backslash/],
+  [service({ 'Nice=1\n[Install]': 1 }), /unknown directive/],
+  [service({ MemoryMaz: '4G' }), /MemoryMaz: unknown directive; did you mean MemoryMax/],
+  [service({ MemoryMax: '4Gi' }), /MemoryMax: .*not a size/],
+  [service({ Restart: 'allways' }), /Restart: .*one of always/],
+  [service({ Type: 'forking' }), /Type: .*one of exec/],
+  [service({ After: 'a.target' }), /After: .*it belongs in Unit/],
+  [service({ MemoryDenyWriteExecute: true }), /MemoryDenyWriteExecute: the included store/],
+  [{ systemd: { Unit: { After: 'chronyd' } } }, /After: .*not the name of a unit/],
+  [{ systemd: { Nice: 1 } }, /it belongs in cluster.systemd.Service/],
+  [{ user: 'store' }, /^cluster.user: .*account can't be chosen/],
+  [{ unitName: 'store' }, /^cluster.unitName: .*cluster.instance/],
+  [{ certDir: '/etc/ssl/etcd' }, /^cluster.certDir: .*can't be chosen/],
+  [{ manifestDir: '/etc/pods' }, /^cluster.manifestDir: .*can't be chosen/],
+  [{ version: '3.6.1' }, /^cluster.version: .*cluster.etcdVersion/],
+  [{ settings: { 'wal-dir': '/wal/etcd' } }, /wal-dir: .*not supported/],
+  [{ settings: { 'listen-client-urls': 'http://10.0.0.1:4001' } }, /without TLS/],
+  [{ settings: { 'discovery-srv': 'example.org' } }, /discovery-srv: Quorate manages/],
+  [{ settings: { 'strict-reconfig-check': false } }, /strict-reconfig-check: Quorate manages/],
+  [{ engine: 'etcd', etcdVersion: '3.6' }, /etcdVersion: .*three numbers/],
+  [{ ...pod({}), engine: 'etcd', etcdVersion: '3.5.10' }, /etcdVersion: pods need etcd 3.5.11/],
+  [{ ...pod({}), engine: 'etcd', etcdVersion: '3.6.1', image: 'etcd:3.5.21' }, /etcdVersion: cluster.image/],
+  [{ ...pod({}), ...metrics('https://0.0.0.0:2381') }, /listen-metrics-urls: .*where the kubelet probes/],
+  [pod({ command: ['sh'] }), /^cluster.pod.command: .*Quorate manages/],
+  [pod({ env: [{ name: 'ETCD_NAME', value: 'x' }] }), /^cluster.pod.env.0.name: Quorate manages/],
+  [pod({ resources: { request: {} } }), /did you mean requests/],
+  [pod({ resources: { requests: { memory: '1GB' } } }), /memory: must be a quantity/],
+  [pod({ resources: { requests: { memory: '1Gi' }, limits: { memory: '1G' } } }), /memory: exceeds its limit/],
+  [pod({ labels: { 'a b': 'c' } }), /labels.a b: .*not a valid key/],
+  [pod({ annotations: { a: 'b\nimage: c' } }), /annotations.a: has a line break/],
+  [pod({ livenessProbe: { exec: {} } }), /exec: .*only its timing/],
+  [pod({ securityContext: { runAsUser: 1000 } }), /runAsUser: .*runs as root/],
+  [pod({ securityContext: { capabilities: { add: ['SYS_NISE'] } } }), /did you mean SYS_NICE/],
+  [{ run: 'statefulset', pod: { labels: { 'app.kubernetes.io/name': 'a' } } }, /Quorate manages this label/],
+];
+
+for (const [cluster, expected] of refusals)
+  test(`the plan can't have ${JSON.stringify(cluster)}`, (t) => {
+    const { findings } = t.throws(() => createPlan(cluster), { instanceOf: WizardError });
+    t.regex(findings.map(({ path, what, hint }) => `${path.join('.')}: ${what}; ${hint}`).join('\n'), expected);
+  });

@@ -37,7 +37,11 @@ export interface Engine {
   readonly title: string;
   /** What a unit or pod runs. */
   readonly command: readonly [program: string, ...args: string[]];
-  readonly unit: Pick<MemberUnit, 'documentation' | 'finalExitCode'> & { readonly product: string };
+  readonly unit: Pick<MemberUnit, 'documentation' | 'finalExitCode' | 'notifiesFromChild'> & {
+    readonly product: string;
+    /** Whether a member opens its client port only once it has a quorum. */
+    readonly listensAfterQuorum?: boolean;
+  };
   /** Whether a member reports the flags that it was started with. */
   readonly reportsSettings: boolean;
   /** Whether a running member reads changed CA certificates. Both engines reload their own certificates and revocation lists. */

@@ -8,8 +8,11 @@ import type { VersionChange } from './engine.js';
 /** For new clusters. */
 export const defaultEtcdVersion = '3.6.17';
 
-/** What new plans for pods have as `cluster.image`. This is etcd's primary registry. */
-export const newEtcdImage = `gcr.io/etcd-development/etcd:v${defaultEtcdVersion}`;
+/** This is etcd's primary registry. */
+export const etcdImage = (version: string): string => `gcr.io/etcd-development/etcd:v${version}`;
+
+/** What new plans for pods have as `cluster.image`. */
+export const newEtcdImage = etcdImage(defaultEtcdVersion);
 
 /** For clusters whose version is neither in the plan nor recorded. Changing it would upgrade them unasked. */
 export const unrecordedEtcdVersion = '3.5.33';

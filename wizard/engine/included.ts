@@ -22,6 +22,8 @@ export const includedEngine: Engine = {
   unit: {
     product: 'Quorate',
     finalExitCode: exitCodes.removed,
+    notifiesFromChild: true,
+    listensAfterQuorum: true,
   },
   reloadsCa: true,
   closesRevokedConnections: true,

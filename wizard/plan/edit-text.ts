@@ -69,8 +69,21 @@ export const withJoiningMember = (text: string, name: string): string =>
   withFields(text, ['members'], name, { joins: true });
 
 /** @throws WizardError `answer-refused` */
-export const withMemberSettings = (text: string, { name, listen, settings }: Member): string =>
-  withFields(text, ['members'], name, { listen, settings });
+export const withMemberSettings = (text: string, { name, listen, settings, systemd }: Member): string =>
+  withFields(text, ['members'], name, { listen, settings, systemd });
+
+/** Sets these directives in `cluster.systemd`, and keeps its others. @throws WizardError `answer-refused` */
+export function withClusterDirectives(text: string, sections: NonNullable<Member['systemd']>): string {
+  let next = text;
+  for (const [section, directives] of Object.entries(sections))
+    for (const [name, value] of Object.entries(directives)) {
+      const path = ['cluster', 'systemd', section, name];
+      const wanted = changed(readYamlValue(next), path, () => value);
+      const ways = [() => withField(next, path, value), () => reprinted(next, path.slice(0, -1), [[name, value]])];
+      next = firstRight(ways, wanted, `can't set ${path.join('.')} in the plan`);
+    }
+  return next;
+}
 
 /** @throws WizardError `answer-refused` */
 export function withCipherSuites(text: string, suites: readonly string[]): string {

@@ -43,6 +43,9 @@ const runModesOf = {
   kubeadm: ['external'],
   filesOnly: ['systemd', 'static-pod'],
   image: ['static-pod', 'statefulset'],
+  pod: ['static-pod', 'statefulset'],
+  systemd: ['systemd'],
+  etcdVersion: ['systemd', 'static-pod', 'statefulset'],
   settings: ['local', 'systemd', 'static-pod', 'statefulset'],
 } as const;
 

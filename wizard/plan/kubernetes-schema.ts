@@ -10,7 +10,7 @@ const hostPath = stringWithRule(
   patternRule(/^(\/[\w.+-]+)+$/, 'is not an absolute path', 'use letters, digits, . _ + and -'),
 );
 
-const objectName = stringWithRule(
+export const objectName = stringWithRule(
   patternRule(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'is not a valid name in Kubernetes', 'use a-z, 0-9, . and -'),
 );
 const labelKey = stringWithRule(patternRule(/^([a-z0-9.-]{1,253}\/)?[\w.-]{1,63}$/, 'is not a valid label key'));

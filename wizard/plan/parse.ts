@@ -8,6 +8,7 @@ import { checkMlDsa } from './ml-dsa-checks.js';
 import { extractPlanParts, type PlanCheck } from './parts.js';
 import type { KeyType, Plan } from './plan.js';
 import { portalChecks } from './portal-check.js';
+import { runtimeChecks } from './runtime-checks.js';
 import { planSchema } from './schema.js';
 import { settingsChecks } from './settings-checks.js';
 import { invalidPlanError, type PlanSource, readPlanSource, sourceFromValue, validateSource } from './source.js';
@@ -23,6 +24,7 @@ export interface ParsedPlan {
 const checks: readonly PlanCheck[] = [
   ...memberChecks,
   ...settingsChecks,
+  ...runtimeChecks,
   ...authorityChecks,
   checkCipherSuites,
   checkMlDsa,

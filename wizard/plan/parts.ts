@@ -16,6 +16,7 @@ import {
   roleSchema,
   userSchema,
 } from './schema.js';
+import { withoutEmptyFields } from './source.js';
 
 /** A value with its position in the plan. */
 interface AtPath<T> {
@@ -36,6 +37,10 @@ export interface PlanParts {
   readonly instance: string | undefined;
   readonly dataDir: string | undefined;
   readonly settings: Plan['cluster']['settings'];
+  readonly systemd: Plan['cluster']['systemd'];
+  readonly pod: Plan['cluster']['pod'];
+  readonly image: string | undefined;
+  readonly etcdVersion: string | undefined;
   readonly suites: readonly CipherSuite[] | undefined;
   readonly members: readonly AtPath<Member>[];
   /** The number of members, including invalid ones. */
@@ -75,7 +80,8 @@ export function parseValidItems<T>(shape: z.ZodType<T>, items: unknown, path: Pl
 export function extractPlanParts(plan: unknown): PlanParts {
   const access = valueAt(plan, 'access');
   const cluster = valueAt(plan, 'cluster');
-  const { name, engine, run, cipherSuites, instance, dataDir, settings } = clusterSchema.shape;
+  const { name, engine, run, cipherSuites, instance, dataDir, settings, systemd, pod, image, etcdVersion } =
+    clusterSchema.shape;
   return {
     clusterName: name.safeParse(valueAt(cluster, 'name')).data,
     engine: engine.safeParse(valueAt(cluster, 'engine')).data,
@@ -87,6 +93,10 @@ export function extractPlanParts(plan: unknown): PlanParts {
     instance: instance.safeParse(valueAt(cluster, 'instance')).data,
     dataDir: dataDir.safeParse(valueAt(cluster, 'dataDir')).data,
     settings: settings.safeParse(valueAt(cluster, 'settings')).data,
+    image: image.safeParse(valueAt(cluster, 'image')).data,
+    etcdVersion: etcdVersion.safeParse(valueAt(cluster, 'etcdVersion')).data,
+    systemd: systemd.safeParse(withoutEmptyFields(valueAt(cluster, 'systemd'))).data,
+    pod: pod.safeParse(withoutEmptyFields(valueAt(cluster, 'pod'))).data,
     suites: cipherSuites.safeParse(valueAt(cluster, 'cipherSuites')).data,
     members: parseValidItems(memberSchema, valueAt(plan, 'members'), ['members']),
     memberCount: list(valueAt(plan, 'members')).length,

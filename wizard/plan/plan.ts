@@ -136,6 +136,15 @@ export const effectiveSettings = ({ cluster }: Plan, member: Member): Settings =
   ...member.settings,
 });
 
+export const effectiveDirectives = ({ cluster }: Plan, { systemd }: Member): NonNullable<Member['systemd']> => ({
+  Unit: { ...cluster.systemd?.Unit, ...systemd?.Unit },
+  Service: { ...cluster.systemd?.Service, ...systemd?.Service },
+});
+
+/** The version of etcd that hosts with systemd get. Pods have it in the name of their image. */
+export const plannedEtcdVersion = ({ cluster }: Plan): string | undefined =>
+  cluster.engine === 'etcd' && cluster.run === 'systemd' ? cluster.etcdVersion : undefined;
+
 export const quorumSize = (members: number): number => Math.floor(members / 2) + 1;
 
 /** On hosts: the name of a member's unit and user, and of its folders in /opt, /var/lib and /var/log. */

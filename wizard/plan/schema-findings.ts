@@ -3,6 +3,7 @@ import { errorFinding, type PlanFinding, type PlanPath } from '../errors/finding
 import { quoteValue } from '../util/format.js';
 import { valueAt } from '../util/input.js';
 import { findClosestMatch } from '../util/nearest.js';
+import { absentFieldHint } from './absent-fields.js';
 import { planSchema } from './schema.js';
 
 // Converts zod's issues to messages about the plan.
@@ -31,7 +32,10 @@ function knownFields(): KnownFields {
 const altNameFields = /^(?:(?:extra|cert|serverCert)?sans?|altNames|dnsNames|hostnames)$/i;
 
 function unknownFieldHint(field: string, path: PlanPath, known: KnownFields): string {
-  const valid = known.get(path.filter((step) => typeof step === 'string').join('.')) ?? [];
+  const parent = path.filter((step) => typeof step === 'string').join('.');
+  const hint = absentFieldHint(parent, field);
+  if (hint !== undefined) return hint;
+  const valid = known.get(parent) ?? [];
   const meant = findClosestMatch(field, valid);
   // A file for `access apply` has only a part of the plan.
   if (meant === field) return 'this field belongs in the plan';
@@ -52,6 +56,7 @@ const typeNames: Readonly<Record<string, string>> = {
   boolean: 'true or false',
   array: 'a list',
   object: 'a group of fields',
+  record: 'a group of fields',
 };
 
 const shown = (value: unknown): string => {

@@ -13,6 +13,7 @@ import {
   upkeepSchema,
 } from './operation-schema.js';
 import { type PlanPermission, validateKeyRange } from './permissions.js';
+import { podSchema } from './pod-schema.js';
 import { portalSchema } from './portal-schema.js';
 import {
   certificateDaysRule,
@@ -30,7 +31,8 @@ import {
   storeUserRule,
   userNameRule,
 } from './rules.js';
-import { dataDirRule, instanceRule, listenAddressRule, withSizesInBytes } from './settings-rules.js';
+import { dataDirRule, etcdVersionRule, instanceRule, listenAddressRule, withSizesInBytes } from './settings-rules.js';
+import { systemdSchema } from './unit-schema.js';
 import { expiryRule } from './until.js';
 import {
   accessTypes,
@@ -78,6 +80,8 @@ export const memberSchema = z.strictObject({
   dataDir: stringWithRule(dataDirRule).exactOptional(),
   /** Overrides individual settings of the cluster. */
   settings: settingsSchema.exactOptional(),
+  /** Overrides individual directives of the cluster. */
+  systemd: systemdSchema.exactOptional(),
   /** Set for a member that was added to an existing cluster, from which it copies the data. */
   joins: z.literal(true).exactOptional(),
 });
@@ -145,6 +149,8 @@ export const clusterSchema = z.strictObject({
   filesOnly: z.boolean().exactOptional(),
   /** The container image of pods; by default the engine's. */
   image: stringWithRule(imageRule).exactOptional(),
+  /** The etcd that hosts and pods get; by default a host keeps the one that it has. */
+  etcdVersion: stringWithRule(etcdVersionRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),
   /** Gives units and paths on hosts names of their own, so that clusters can share hosts. */
@@ -152,6 +158,8 @@ export const clusterSchema = z.strictObject({
   /** The data folder on each host; with run: local, the folder that has one for each member. */
   dataDir: stringWithRule(dataDirRule).exactOptional(),
   settings: settingsSchema.exactOptional(),
+  systemd: systemdSchema.exactOptional(),
+  pod: podSchema.exactOptional(),
   ssh: sshSchema.exactOptional(),
   kubernetes: kubernetesSchema.exactOptional(),
   kubeadm: kubeadmSchema.exactOptional(),

@@ -5,8 +5,9 @@ import { checkSettings, describeSetting, flagNames } from '#cluster/settings';
 import { errorFinding, type Finding, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
+import { noWalFolderHint } from './absent-fields.js';
 import { isLoopback } from './address.js';
-import { listenerFlags, parseListener, splitUrls } from './listeners.js';
+import { covers, listenerFlags, mergeListeners, ownListeners, parseListener, splitUrls } from './listeners.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import { type EngineName, type Settings, serviceName } from './plan.js';
 
@@ -15,12 +16,15 @@ export const settingsChecks: readonly PlanCheck[] = [
   memberSettings,
   dataFolders,
   listenAddresses,
+  probeListeners,
   unusedInstance,
 ];
 
 /** Flags that Quorate sets, or that would undo what it guarantees, with what to use instead. */
 const managedFlags: readonly (readonly [pattern: RegExp, hint: string])[] = [
-  [/^(data|wal)-dir$/, 'use dataDir'],
+  [/^data-dir$/, 'use dataDir'],
+  [/^wal-dir$/, noWalFolderHint],
+  [/^listen-metrics-urls$/, 'it needs run: systemd or static-pod; a StatefulSet serves metrics on the port "metrics"'],
   [/^(listen|initial-advertise)-peer-urls$/, "use the members' peerHost and peerPort"],
   [
     /^(name$|listen-|advertise-|initial-(cluster|advertise)|discovery|proxy)/,
@@ -34,8 +38,12 @@ const managedFlags: readonly (readonly [pattern: RegExp, hint: string])[] = [
   [/^initial-access-file$/, 'use access'],
   [/^force-new-cluster$/, 'quorate member replace recovers a cluster that has lost its majority'],
   [/^(config|config-file)$/, 'write its flags under settings'],
-  [/^(unsafe-no-fsync|strict-reconfig-check)$/, 'it would risk acknowledged writes'],
+  [/^unsafe-no-fsync$/, 'it would risk acknowledged writes'],
+  [/^strict-reconfig-check$/, 'without it, a change of members could cost the quorum'],
 ];
+
+/** Configurations often spell out these defaults of managed flags. */
+const safeDefaults: readonly string[] = ['strict-reconfig-check=true', 'unsafe-no-fsync=false'];
 
 const isIncludedOnly = (name: string): boolean => name.startsWith('audit-log');
 
@@ -85,9 +93,10 @@ function logFinding(
 /** @param inherited the cluster's settings, with which a member's have to fit together */
 function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placement): PlanFinding[] {
   const { engine = 'included' } = parts;
+  const hasHosts = parts.run === 'systemd' || parts.run === 'static-pod';
   const findings = Object.entries(own).flatMap(([name, value]) => {
-    if (parts.run === 'systemd' && listenerFlags.some((flag) => flag === name))
-      return listenerFindings(name, value, [...path, name]);
+    if (safeDefaults.includes(`${name}=${value}`)) return [];
+    if (hasHosts && listenerFlags.some((flag) => flag === name)) return listenerFindings(name, value, [...path, name]);
     const finding =
       nameFinding(name, engine) ??
       (/^\P{C}+$/u.test(String(value))
@@ -161,6 +170,21 @@ function listenAddresses({ members }: PlanParts): PlanFinding[] {
       ? [errorFinding([...path, 'listen'], `a member that listens on ${listen} can't be reached at ${host}`)]
       : [],
   );
+}
+
+/** The kubelet would keep restarting a member whose probes fail. */
+function probeListeners({ run, settings, members }: PlanParts): PlanFinding[] {
+  if (run !== 'static-pod') return [];
+  const flag = 'listen-metrics-urls';
+  return members.flatMap(({ path, value: member }) => {
+    const [probed = ''] = ownListeners(member, true)[flag];
+    const own = member.settings?.[flag];
+    const urls = splitUrls(mergeListeners([probed], own ?? settings?.[flag]));
+    if (urls.some((url) => covers(url, probed))) return [];
+    const owner = own === undefined ? ['cluster'] : path;
+    const what = `takes the port of ${probed}, where the kubelet probes ${member.name}`;
+    return [errorFinding([...owner, 'settings', flag], what, 'use http://, or another port')];
+  });
 }
 
 function unusedInstance({ run, instance }: PlanParts): PlanFinding[] {

@@ -1,7 +1,7 @@
 import { isAbsolute, normalize } from 'node:path/posix';
 import { quoteValue } from '../util/format.js';
 import { isIpAddress, isUnusableAddress } from './address.js';
-import type { ValidationRule } from './rules.js';
+import { patternRule, type ValidationRule } from './rules.js';
 
 // Validation rules for the values that configure where and how a member runs.
 
@@ -37,6 +37,12 @@ export const listenAddressRule: ValidationRule<string> = (value) =>
         what: `${quoteValue(value)} is not an IP address to listen on`,
         hint: 'use an address of its host, or 0.0.0.0 for all',
       };
+
+export const etcdVersionRule = patternRule(
+  /^3\.([4-9]|[1-9]\d)\.(0|[1-9]\d{0,2})$/,
+  'is not a release of etcd 3.4 or later',
+  'write three numbers, without a v: 3.6.17',
+);
 
 type SettingValue = string | number | boolean;
 

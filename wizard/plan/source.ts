@@ -77,7 +77,7 @@ export function invalidPlanError(file: string, findings: readonly PlanFinding[])
 }
 
 /** Treats fields without a value as absent: everything below `users:` may be commented out. */
-function withoutEmptyFields(value: unknown): unknown {
+export function withoutEmptyFields(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmptyFields);
   if (typeof value !== 'object' || value === null) return value;
   const fields = Object.entries(value).filter(([, field]) => field !== null);

@@ -7,7 +7,7 @@ import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
-import { installGuideFile, memberTree } from '../workspace/layout.js';
+import { installGuideFile, membersFolder, memberTree } from '../workspace/layout.js';
 import type { HostLayout } from './host-layout.js';
 import { hostUpkeepSettings } from './host-upkeep.js';
 import { installerHint } from './installer-hints.js';
@@ -37,7 +37,7 @@ function guideFile(plan: Plan, layout: HostLayout): RuntimeFile {
   return { path: installGuideFile, mode: publicMode, title: 'installation guide', content };
 }
 
-function textsOf(plan: Plan, texts: RuntimeTexts): RuntimeTexts {
+function textsOf(plan: Plan, layout: HostLayout, texts: RuntimeTexts): RuntimeTexts {
   const guideIn = (dir: string): string => quoteShellIfNeeded(join(dir, installGuideFile));
   return {
     ...texts,
@@ -48,9 +48,10 @@ function textsOf(plan: Plan, texts: RuntimeTexts): RuntimeTexts {
     firstStart: (dir) => ({
       intro: [
         `each host's files are in ${join(dir, memberTree('NAME'))}/. What is left to you:`,
-        '  1. write an installer for each host, and run it there',
-        `  2. ${engineFor(plan).readsInitialAccess ? 'verify' : 'enable'} auth: ${command('bootstrap')}`,
-        ...(hasHostUpkeep(plan) ? [] : [`  3. schedule backups: ${command('upkeep --install')}`]),
+        `  1. generate the installers: ${command('deploy --script', join(dir, membersFolder), ...layout.installSteps().firstOptions)}`,
+        '  2. copy each to its host, and run it there as root',
+        `  3. ${engineFor(plan).readsInitialAccess ? 'verify' : 'enable'} auth: ${command('bootstrap')}`,
+        ...(hasHostUpkeep(plan) ? [] : [`  4. schedule backups: ${command('upkeep --install')}`]),
         'the README has the commands, and explains each file:',
       ].join('\n'),
       lines: [`cat ${guideIn(dir)}`],
@@ -82,7 +83,7 @@ function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver 
 /** @param overSsh the runtime of the same plan without `filesOnly` */
 export function filesOnlyRuntime(plan: Plan, overSsh: Runtime): Runtime {
   const layout = overSsh.layout.hostLayout();
-  const texts = textsOf(plan, overSsh.texts);
+  const texts = textsOf(plan, layout, overSsh.texts);
   return {
     layout: { ...overSsh.layout, clusterFiles: () => [guideFile(plan, layout)] },
     driver: driverOf(plan, overSsh.driver, texts.start),

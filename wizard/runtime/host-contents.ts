@@ -4,7 +4,8 @@ import { basename } from 'node:path';
 import { type InstalledFile, type InstallSteps, markdownCode } from '#templates';
 import { engineFor } from '../engine/engines.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
-import { hasHostUpkeep, type Plan } from '../plan/plan.js';
+import { hasHostUpkeep, type Plan, plannedEtcdVersion } from '../plan/plan.js';
+import { imageName, version } from '../version.js';
 import { memberFiles, portalFiles, upkeepFiles } from '../workspace/layout.js';
 import { type HostLayout, hostCrlPath, unitFolder } from './host-layout.js';
 
@@ -70,23 +71,56 @@ const releases: Readonly<Record<Plan['cluster']['engine'], ReleaseSteps>> = {
   etcd: {
     release:
       "`--etcd` downloads that version for this machine's processor. It also takes the path of a release archive or of the\n" +
-      'program. Without it, a host keeps the etcd that it has.',
+      'program. Without it, a host keeps the etcd that it has. With `cluster.etcdVersion` in the plan instead, all later\n' +
+      'installers have that version, including that of a replaced host.',
     firstOptions: ['--etcd', defaultEtcdVersion],
   },
 };
 
+function releaseSteps(plan: Plan): ReleaseSteps {
+  const planned = plannedEtcdVersion(plan);
+  if (planned === undefined) return releases[plan.cluster.engine];
+  const release =
+    `Each installer has etcd ${planned}, the plan's \`cluster.etcdVersion\`, downloaded for this machine's processor.\n` +
+    'For another processor, or without internet access, always add `--etcd FILE` with its release archive.';
+  return { release, firstOptions: [] };
+}
+
+const recordRows = ({ etc, dataLink }: HostLayout): InstalledFile[] => [
+  row('from the installer: whose member this is, to refuse other and outdated installers', `${etc}/deployment`),
+  row('from the installer: a link to the data. The member does not start while its target is missing', dataLink),
+];
+
+const toolsRow = ({ toolsLink }: HostLayout): InstalledFile =>
+  row(
+    'from the installer: Quorate, for backups and the portal. Without an installer, unpack the archive of `quorate program quorate.tar.gz` in `/`, and make this a link to its folder in `/opt/quorate/`',
+    toolsLink,
+  );
+
+/** The folders of a tree have the same names for every instance. */
+function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly string[] {
+  if (suffix === '') return [];
+  const folders = [...new Set(['etc/quorate', crlFolder])];
+  return [
+    '**Do not copy `NAME/etc/` as it is: that would overwrite the keys of a cluster without `instance`.** Copy',
+    '',
+    ...folders.map((folder) => `- \`NAME/${folder}/\` to \`${hostPath(folder)}/\``),
+    '- all other files to the same path below `/`',
+    '',
+  ];
+}
+
 export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: number): InstallSteps {
-  const { service, suffix, etc, upkeepTimer, portalUnit } = layout;
+  const { service, suffix, upkeepTimer, portalUnit } = layout;
   const portalMember = plan.portal?.member;
   const enabled = [
     `${service}.service`,
     ...(hasHostUpkeep(plan) ? [basename(upkeepTimer)] : []),
     ...(portalMember === undefined ? [] : [basename(portalUnit)]),
   ];
-  const renamed = suffix === '' ? '' : ` Add \`${suffix}\` after \`quorate\` in the names of the folders.`;
   const commands = suffix === '' ? '/usr/local/bin' : `/opt/${service}/bin`;
   return {
-    ...releases[plan.cluster.engine],
+    ...releaseSteps(plan),
     requirements: `Each host needs Linux with systemd ${minSystemdVersion} or later.`,
     files: [
       ...memberUnitRows(layout),
@@ -94,28 +128,63 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...(hasHostUpkeep(plan) ? upkeepRows(layout) : []),
       ...(portalMember === undefined ? [] : portalRows(layout, portalMember)),
       row(`from the installer: the program, which is linked from \`${commands}\``, `/opt/${service}/`),
-      row('from the installer: whose member this is, to refuse other and outdated installers', `${etc}/deployment`),
+      ...(layout.toolsRelease === undefined ? [] : [toolsRow(layout)]),
+      ...recordRows(layout),
     ],
-    byOtherTools:
-      `Local changes such as \`MemoryMax=\` belong in a drop-in, which updates keep: \`systemctl edit ${service}\`.\n` +
-      'To install the files with configuration management instead, keep their modes, make root their owner, install the\n' +
-      `programs that the units run, and enable ${enabled.map(markdownCode).join(', ')}.${renamed}`,
+    tuning:
+      "`cluster.systemd` adds lines to the member's unit, as in `systemd: { Service: { MemoryMax: 4G } }`.\n" +
+      `A drop-in on a host overrides them, and updates keep it: \`systemctl edit ${service}\`.`,
+    byOtherTools: [
+      ...renamingLines(layout),
+      'To install the files with configuration management instead, keep their modes, make root their owner, install the',
+      `programs that the units run, and enable ${enabled.map(markdownCode).join(', ')}.`,
+    ].join('\n'),
   };
 }
 
-/** @param pulledImage undefined if Quorate builds the image */
-export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, pulledImage?: string): InstallSteps {
+interface PodImage {
+  readonly name: string;
+  /** Whether Quorate builds it. Otherwise the kubelet pulls it. */
+  readonly isBuilt: boolean;
+}
+
+function imageImportLines({ name }: PodImage): readonly string[] {
+  const built = imageName(version(), 'quorate');
+  const images = 'ctr --namespace k8s.io images';
+  return [
+    `${markdownCode(name)} is in no registry: \`quorate program quorate.image.tar\` builds it. On each host, import it,`,
+    'and keep the kubelet from deleting it:',
+    '',
+    '```sh',
+    `${images} import quorate.image.tar`,
+    ...(name === built ? [] : [`${images} tag ${built} ${name}`]),
+    `${images} label ${name} io.cri-containerd.pinned=pinned`,
+    '```',
+  ];
+}
+
+export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, image: PodImage): InstallSteps {
   const built =
     "Each installer has Quorate's image. Building it takes Linux on the same processor, and a Node.js from nodejs.org.";
-  const renamed = layout.suffix === '' ? '' : ` Rename the folder \`quorate\` to \`${layout.prefix}\`.`;
   return {
     requirements: `Each host needs a kubelet that runs the manifests in \`${folder}\`.`,
-    release: pulledImage === undefined ? built : `The kubelet pulls ${markdownCode(pulledImage)}.`,
+    manifestFolder: folder,
+    release: image.isBuilt ? built : `The kubelet pulls ${markdownCode(image.name)}.`,
     firstOptions: [],
     files: [
       row("the member's pod, with its settings", `${folder}/NAME${layout.suffix}.yaml`),
       ...certificateRows(plan, layout),
+      row('from the installer: the manifest for the next start', `/etc/kubernetes/${layout.prefix}/`),
+      ...recordRows(layout),
     ],
-    byOtherTools: `To install the files with configuration management instead, keep their modes, and make root their owner.${renamed}`,
+    tuning:
+      '`cluster.pod` sets fields of the pod, as in `pod: { resources: { requests: { memory: 1Gi } } }`.\n' +
+      'An installer undoes edits of the manifest.',
+    byOtherTools: [
+      ...renamingLines(layout),
+      'To install the files with configuration management instead, keep their modes, make root their owner, and copy the',
+      'manifest last.',
+      ...(image.isBuilt ? imageImportLines(image) : []),
+    ].join('\n'),
   };
 }

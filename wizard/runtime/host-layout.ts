@@ -27,6 +27,8 @@ interface CommonLayout {
   readonly prefix: string;
   /** The folder with the member's certificates and keys. */
   readonly etc: string;
+  /** The host scripts link it to the member's data, once there is any. */
+  readonly dataLink: string;
   /** The path of the portal's unit. */
   readonly portalUnit: string;
   readonly upkeepTimer: string;
@@ -73,6 +75,7 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
     service,
     prefix,
     etc: `/etc/${prefix}`,
+    dataLink: `/etc/${prefix}/.data`,
     portalUnit: `${unitFolder}/${prefix}-portal.service`,
     upkeepTimer: `${unitFolder}/${prefix}-upkeep.timer`,
     backupFolder: `/var/backups/${prefix}`,

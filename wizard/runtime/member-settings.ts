@@ -13,6 +13,7 @@ import {
   type Plan,
   peerListenAddress,
   peerUrl,
+  plannedEtcdVersion,
 } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { crlFileName, memberFiles, memberFolder } from '../workspace/layout.js';
@@ -77,9 +78,18 @@ export function memberSettings(
   };
 }
 
-export const settingsFile = ({ cluster }: Plan, { name }: Member, variables: Variables): RuntimeFile => ({
+/** With etcd's version, so that `plan` shows a change of it without asking the hosts. */
+function settingsComment(plan: Plan, member: string): readonly string[] {
+  const version = plannedEtcdVersion(plan);
+  return [
+    `member ${member} of the cluster ${plan.cluster.name}`,
+    ...(version === undefined ? [] : [`for etcd ${version}`]),
+  ];
+}
+
+export const settingsFile = (plan: Plan, { name }: Member, variables: Variables): RuntimeFile => ({
   path: join(memberFolder(name), memberFiles.environment),
   mode: publicMode,
   title: `settings of ${name}`,
-  content: environmentFile([`member ${name} of the cluster ${cluster.name}`], variables),
+  content: environmentFile(settingsComment(plan, name), variables),
 });

@@ -11,6 +11,7 @@ import { staticPodSteps } from './host-contents.js';
 import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings } from './member-settings.js';
+import { podImage } from './planned-release.js';
 import type { Runtime } from './runtime.js';
 import type { RuntimeFile } from './runtime-file.js';
 
@@ -21,7 +22,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
   const engine = engineFor(plan);
   const common = commonLayout(plan);
   const { service, prefix, etc, suffix } = common;
-  const image = plan.cluster.image ?? engine.defaultImage(prefix);
+  const image = podImage(plan, prefix);
   const isBuilt = plan.cluster.image === undefined && engine.name === 'included';
   const manifestPath = ({ name }: Member): string => `${manifestFolder}/${name}${suffix}.yaml`;
   // The host script moves a manifest from there to the kubelet's folder when it starts the member.
@@ -49,6 +50,8 @@ export function staticPodRuntime(plan: Plan): Runtime {
       dataFolder: common.dataFolder(member),
       ...(logFilesOf(effectiveSettings(plan, member)).length > 0 && { logFolder: `/var/log/${service}` }),
       metricsPort: metricsPort(member),
+      dataLink: common.dataLink,
+      fields: plan.cluster.pod ?? {},
       lowPort: listensOnLowPort(settings(member)),
     }),
   });
@@ -80,7 +83,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
               hint: `${manualPath('how-to/kubernetes')} shows how to run a standalone kubelet, without an API server`,
             },
           ],
-    installSteps: () => staticPodSteps(plan, layout, manifestFolder, isBuilt ? undefined : image),
+    installSteps: () => staticPodSteps(plan, layout, manifestFolder, { name: image, isBuilt }),
     restartLine: 'systemctl restart kubelet; journalctl -eu kubelet',
     startedText: ({ name }) => `the kubelet starts ${name}`,
   };

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { serviceName } from '../../../wizard/plan/plan.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
 import { handshake, quotas } from '../observe.js';
@@ -19,6 +20,11 @@ const acceptsCipher = (accepted: string, rejected: string) => (cluster: Cluster)
 
 const hasQuotas = (expected: readonly number[]) => async (cluster: Cluster) =>
   assert.deepEqual(await quotas(cluster), expected);
+
+const hasUnitProperties = (member: string, expected: Readonly<Record<string, string>>) => async (cluster: Cluster) => {
+  for (const [name, value] of Object.entries(expected))
+    assert.equal((await cluster.onHost(member, `systemctl show -P ${name} ${serviceName(cluster)}`)).trim(), value);
+};
 
 const otherFolder = (cluster: Cluster): string =>
   cluster.site.kind === 'local' ? cluster.file('moved') : '/srv/moved';
@@ -56,6 +62,13 @@ const oneMember: Round = {
       restarts: ['m2'],
       check: hasQuotas([2, 3, 2]),
     },
+    {
+      edits: [set('members[m2].systemd.Unit[Description]', 'second'), set('members[m2].systemd.Service[Nice]', 2)],
+      only: 'servers',
+      outcome: 'after a restart',
+      restarts: ['m2'],
+      check: hasUnitProperties('m2', { Description: 'second', Nice: '2' }),
+    },
     // Fields of other run modes only cause a warning.
     {
       edits: [set('cluster.instance', 'events')],
@@ -81,6 +94,13 @@ const allMembers: Round = {
       outcome: 'after a restart',
       restarts: ['m1', 'm3'],
       check: hasQuotas([4, 3, 4]),
+    },
+    {
+      edits: [set('cluster.systemd.Unit[Description]', 'store'), set('cluster.systemd.Service[Nice]', 1)],
+      only: 'servers',
+      outcome: 'after a restart',
+      restarts: ['m1', 'm3'],
+      check: hasUnitProperties('m3', { Description: 'store', Nice: '1' }),
     },
     {
       edits: [rename('cluster.cipherSuites', aes256, chacha), reorder('cluster.cipherSuites')],

@@ -14,6 +14,7 @@ import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { tuneGarbageCollector } from '../../util/v8-flags.js';
 import { version } from '../../version.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
+import { notifySystemd } from './notify-systemd.js';
 
 const isHelp = (arg: string): boolean => ['--help', '-help', '-h'].includes(arg);
 const isVersion = (arg: string): boolean => ['--version', '-version'].includes(arg);
@@ -50,6 +51,10 @@ export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
   const signal = abortOnSignals('SIGTERM', 'SIGINT');
   try {
     const member = await startUnlessEnded({ config, flags, logger, version: version() }, signal);
+    if (member !== undefined)
+      notifySystemd(signal).catch((error: unknown) => {
+        if (!signal.aborted) logger.warn('failed to notify systemd of readiness', { error });
+      });
     const loading = setTimeout(() => {
       preloadLazyModules().catch((error: unknown) =>
         logger.warn('failed to load the code for metrics, JSON and passwords', { error }),

@@ -23,8 +23,8 @@ const optionWish = (flags: string, answer: Answer = {}): Wish => ({
 
 const switchWish = (flags: string, answer?: Answer): Wish => ({ ...optionWish(flags, answer), isSwitch: true });
 
-const useDropIn = (unit: string): string =>
-  `limits and other directives belong in a drop-in; on each host: systemctl edit ${unit}`;
+const useDirectives = (unit: string): string =>
+  `limits and other directives belong in cluster.systemd in the plan; or on one host: systemctl edit ${unit}`;
 
 const listenMetrics = 'add "settings: { listen-metrics-urls: http://HOST:PORT }" to each member';
 
@@ -55,7 +55,7 @@ export const wishes = {
 
   sandbox: switchWish('--hardened --harden --sandbox', { unitNote: () => 'the units are always sandboxed' }),
   directives: optionWish('--memory-max --limit-nofile --cpu-quota --env --restart --restart-sec', {
-    unitNote: useDropIn,
+    unitNote: useDirectives,
   }),
   account: optionWish('--user --group --run-as', {
     unitNote: (unit) => `members are system services, and their account is always ${unit}`,

@@ -12,6 +12,7 @@ import { manualPath } from '../../version.js';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
 import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 import { memberSettings } from '../member-settings.js';
+import { podImage } from '../planned-release.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
 import { podFaults } from './findings.js';
@@ -60,7 +61,7 @@ function manifestsOf(plan: Plan): string {
     name: cluster.name,
     namespace: namespaceOf(plan),
     replicas: members.length,
-    image: cluster.image ?? engine.defaultImage('quorate'),
+    image: podImage(plan, 'quorate'),
     command: engine.command,
     variables,
     initialVariables: { ETCD_INITIAL_CLUSTER, ETCD_INITIAL_CLUSTER_STATE },
@@ -69,7 +70,7 @@ function manifestsOf(plan: Plan): string {
     volumeFolder,
     storage: cluster.kubernetes?.storage ?? defaultKubernetes.storage,
     storageClass: cluster.kubernetes?.storageClass,
-    pod: cluster.kubernetes ?? {},
+    pod: { ...cluster.kubernetes, ...cluster.pod },
   });
 }
 

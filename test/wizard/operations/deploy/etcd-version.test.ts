@@ -14,10 +14,10 @@ import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { StateSection } from '../../../../wizard/workspace/state.js';
 import { temporaryFolder } from '../../../support/folders.js';
 
-const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd' } };
 const emptyHost: Partial<HostFacts> = { architecture: 'x86_64', data: [] };
 
-const downloads = test.macro(async (t, hosts: object, version: string) => {
+const downloads = test.macro(async (t, hosts: object, version: string, fields: object = {}) => {
+  const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', ...fields } };
   const mirror = createServer((_, response) => response.writeHead(404).end());
   await once(mirror.listen(0, '127.0.0.1'), 'listening');
   t.teardown(() => mirror.close().closeAllConnections());
@@ -26,7 +26,13 @@ const downloads = test.macro(async (t, hosts: object, version: string) => {
   process.env.XDG_CACHE_HOME = dir;
   await new StateSection('hosts', z.unknown()).write(dir, hosts);
   const layout = runtimeFor(plan).layout.hostLayout();
-  const context: Partial<HostContext> = { dir, layout, signal: AbortSignal.timeout(60_000), report: silentReporter };
+  const context: Partial<HostContext> = {
+    plan,
+    dir,
+    layout,
+    signal: AbortSignal.timeout(60_000),
+    report: silentReporter,
+  };
   await t.throwsAsync(createReleaseResolver(context as HostContext, [])(emptyHost as HostFacts), {
     message: (text) => text.includes(`/v${version}/`),
   });
@@ -36,6 +42,7 @@ const record = { certificates: '', settings: '', suffix: '', release: '3.5.21' }
 
 test.serial('an empty host of a new cluster gets the default etcd', downloads, {}, defaultEtcdVersion);
 test.serial('an empty host gets the recorded etcd of its cluster', downloads, { m1: record }, '3.5.21');
+test.serial('an empty host gets the etcd of the plan', downloads, { m1: record }, '3.5.22', { etcdVersion: '3.5.22' });
 test.serial('a cluster from before versions were recorded stays on etcd 3.5', downloads, { m1: 'digest' }, '3.5.33');
 
 test('a new plan for pods names the image of the default etcd', (t) => {

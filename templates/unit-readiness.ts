@@ -1,0 +1,37 @@
+// Makes the start of a member's unit last until the member listens. Type=notify would make it last until the cluster
+// has a quorum, which blocks a script that starts the members in turn.
+
+import { quoteExecArgument } from './quoting.js';
+
+export interface ReadinessPorts {
+  readonly client: number;
+  /** Only for a member that opens its client port once it has a quorum. */
+  readonly peer?: number;
+}
+
+/** Together they stay below systemd's default TimeoutStartSec of 90. */
+const startSeconds = 60;
+const quorumSeconds = 5;
+
+const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
+
+/** 0A is the state LISTEN. The loop also ends with the member's process. */
+const untilListening = (port: string): string =>
+  `until grep -qs :${port}' 0*:0000 0A' /proc/self/net/tcp*; do kill -0 $MAINPID 2>/dev/null || exit; sleep 0.2; done`;
+
+/** With `-`, the member keeps running when the time is up. */
+const waitLine = (seconds: number, script: string): string =>
+  `ExecStartPost=-timeout ${seconds} sh -c ${quoteExecArgument(script)}`;
+
+export function readinessLines({ client, peer }: ReadinessPorts): readonly string[] {
+  const purpose = `# Units that are ordered after this one wait until the member listens on port ${client} (hexadecimal ${hex(client)}).`;
+  if (peer === undefined) return [purpose, waitLine(startSeconds, untilListening(hex(client)))];
+  // Decided on the host, so that adding a member changes no unit, and restarts no other member.
+  const choosePort = `case $ETCD_INITIAL_CLUSTER in *,*) port=${hex(peer)};; *) port=${hex(client)};; esac`;
+  return [
+    purpose,
+    `# That takes a quorum, so a member with peers gets only ${quorumSeconds} s more once it listens for them.`,
+    waitLine(startSeconds, `${choosePort}; ${untilListening('$port')}`),
+    waitLine(quorumSeconds, untilListening(hex(client))),
+  ];
+}

@@ -1,0 +1,70 @@
+// Checks `systemd`, `pod` and `etcdVersion` against the engine and the run mode.
+
+import { directiveValues, type UnitDirectives } from '#templates';
+import { errorFinding, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
+import { valueAt } from '../util/input.js';
+import type { PlanCheck, PlanParts } from './parts.js';
+import { parseQuantity } from './pod-schema.js';
+import { firstSystemdWith, unitSections } from './unit-names.js';
+import { isTrue } from './unit-values.js';
+
+export const runtimeChecks: readonly PlanCheck[] = [checkUnits, checkResources, checkSelector, checkEtcdVersion];
+
+function checkRecentDirectives(directives: UnitDirectives, path: PlanPath): PlanFinding[] {
+  return unitSections.flatMap((section) =>
+    Object.keys(directives[section] ?? {}).flatMap((name) => {
+      const version = firstSystemdWith(name);
+      return version === undefined
+        ? []
+        : [warningFinding([...path, section, name], `is ignored on hosts with a systemd before ${version}`)];
+    }),
+  );
+}
+
+function checkIncludedStore({ Service = {} }: UnitDirectives, path: PlanPath): PlanFinding[] {
+  const findings: PlanFinding[] = [];
+  const refuse = (name: string, what: string): void =>
+    void findings.push(errorFinding([...path, 'Service', name], what, 'remove it'));
+  if (directiveValues(Service.MemoryDenyWriteExecute).some(isTrue))
+    refuse('MemoryDenyWriteExecute', "the included store's JIT compiler can't run with it");
+  if (directiveValues(Service.NotifyAccess).some((value) => value !== 'all'))
+    refuse('NotifyAccess', 'the included store reports its readiness from a child process');
+  return findings;
+}
+
+function checkUnits({ run, engine, systemd, members }: PlanParts): PlanFinding[] {
+  const ofMembers = members.flatMap(({ path, value }) =>
+    value.systemd === undefined ? [] : [{ path: [...path, 'systemd'], directives: value.systemd }],
+  );
+  if (run !== undefined && run !== 'systemd')
+    return ofMembers.map(({ path }) => warningFinding(path, `has no effect with run: ${run}, only with run: systemd`));
+  return [{ path: ['cluster', 'systemd'], directives: systemd ?? {} }, ...ofMembers].flatMap(({ path, directives }) => [
+    ...checkRecentDirectives(directives, path),
+    ...(engine === 'included' ? checkIncludedStore(directives, path) : []),
+  ]);
+}
+
+function checkResources({ pod }: PlanParts): PlanFinding[] {
+  const { requests = {}, limits } = pod?.resources ?? {};
+  return Object.entries(requests)
+    .filter(([name, request]) => parseQuantity(request) > parseQuantity(valueAt(limits, name)))
+    .map(([name]) => errorFinding(['cluster', 'pod', 'resources', 'requests', name], 'exceeds its limit'));
+}
+
+function checkSelector({ run, pod }: PlanParts): PlanFinding[] {
+  if (run !== 'statefulset') return [];
+  const hint = 'remove it: the StatefulSet and its Service select the pods by it';
+  return Object.keys(pod?.labels ?? {})
+    .filter((key) => /^app\.kubernetes\.io\/(name|instance)$/.test(key))
+    .map((key) => errorFinding(['cluster', 'pod', 'labels', key], 'Quorate manages this label', hint));
+}
+
+function checkEtcdVersion({ run, engine, image, etcdVersion }: PlanParts): PlanFinding[] {
+  if (etcdVersion === undefined) return [];
+  const path = ['cluster', 'etcdVersion'];
+  if (engine === 'included') return [warningFinding(path, 'has no effect with engine: included')];
+  if (run !== 'static-pod' && run !== 'statefulset') return [];
+  if (image !== undefined) return [errorFinding(path, 'cluster.image chooses the version too', 'remove one of them')];
+  const lacksProbes = /^3\.(4\.\d+|5\.(\d|10))$/.test(etcdVersion);
+  return lacksProbes ? [errorFinding(path, 'pods need etcd 3.5.11 or later, for /livez and /readyz')] : [];
+}

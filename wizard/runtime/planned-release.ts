@@ -1,0 +1,25 @@
+// The release that the plan chooses for the members.
+
+import { engineFor } from '../engine/engines.js';
+import { etcdImage } from '../engine/etcd-versions.js';
+import { usageError } from '../errors/usage.js';
+import type { Release, ReleaseRequest } from '../packaging/release.js';
+import { type Plan, plannedEtcdVersion } from '../plan/plan.js';
+
+/** @param repository of an image that Quorate builds */
+export function podImage(plan: Plan, repository: string): string {
+  const { image, engine, etcdVersion } = plan.cluster;
+  if (engine === 'etcd' && etcdVersion !== undefined) return etcdImage(etcdVersion);
+  return image ?? engineFor(plan).defaultImage(repository);
+}
+
+/** @throws WizardError `usage` if `--etcd` contradicts the plan, to whose version the next rollout would return */
+export async function hostRelease(plan: Plan, request: ReleaseRequest): Promise<Release | undefined> {
+  const planned = plannedEtcdVersion(plan);
+  const release = await engineFor(plan).release({ ...request, etcd: request.etcd ?? planned });
+  if (planned === undefined || release === undefined || release.version === planned) return release;
+  throw usageError(
+    `that is etcd ${release.version}, but cluster.etcdVersion is ${planned}`,
+    `set it to ${release.version} in the plan, or omit --etcd`,
+  );
+}
