@@ -89,7 +89,7 @@ DAEMON_ARGS="${tls}"
     }),
     kept: ['app', 'secondAddress', 'v2', 'revoked'],
     variables: ['GOMAXPROCS=2', 'ETCD_HEARTBEAT_INTERVAL=1000', 'ETCD_ELECTION_TIMEOUT=5000'],
-    warnings: [/loses ETCD_ROOT_PASSWORD/, /loses Nice= in the unit/],
+    warnings: [/loses ETCD_ROOT_PASSWORD/, /keeps: .*Nice= in the unit/],
   },
   {
     title: 'a configuration file with relative paths, a host name, and metrics over TLS',

@@ -1,9 +1,10 @@
 import test from 'ava';
 import type { FlagType } from '../../../wizard/engine/etcd-flags.js';
 import { etcdFlags } from '../../../wizard/engine/etcd-flags.js';
+import { shareDirectives } from '../../../wizard/operations/takeover/kept-directives.js';
 import { accountForSettings } from '../../../wizard/operations/takeover/kept-settings.js';
-import { fromArguments } from '../../../wizard/operations/takeover/old-settings.js';
-import { withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.js';
+import { fromArguments, fromEnvironment, fromUnit } from '../../../wizard/operations/takeover/old-settings.js';
+import { withClusterDirectives, withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { Member } from '../../../wizard/plan/plan.js';
 import { memberSettings } from '../../../wizard/runtime/member-settings.js';
@@ -61,3 +62,46 @@ test('kept listeners never share a port, and the addresses of a host are not tak
   for (const url of ['http://10.9.0.1', 'https://example.org'])
     t.throws(() => read(text.replace('https://10.9.0.1', url)), { code: 'plan-refused' });
 });
+
+const oldUnit = (cpu: number): string => `[Unit]
+After=network.target
+After=chronyd.service
+[Service]
+User=root
+ExecStartPre=/usr/local/bin/prepare
+Nice=5
+MemoryMax=1G
+IOWeight=900
+CPUAffinity=${cpu}
+[Service]
+Nice=-10
+MemoryMax=
+`;
+
+for (const [style, cluster] of Object.entries({
+  flow: ' { name: a, engine: etcd, run: systemd, systemd: { Service: { IOWeight: 200 } } }',
+  block: '\n  name: a\n  engine: etcd\n  run: systemd\n  systemd:\n    Service:\n      IOWeight: 200',
+}))
+  test(`a takeover keeps the units' tuning, in the cluster where all members agree: ${style} style`, (t) => {
+    const text = `version: 1\ncluster:${cluster}\nmembers: [{ name: a, host: a }, { name: b, host: b }]\n`;
+    const { plan } = read(text);
+    const variables = fromEnvironment(['GOMAXPROCS=2', 'GOGC=50', 'TOKEN=secret'], '');
+    const accounts = plan.members.map((member, at) =>
+      accountForSettings(plan, member, [...variables, ...fromUnit(oldUnit(at))], '3.5.30'),
+    );
+    const { shared, members } = shareDirectives(
+      plan,
+      accounts.map(({ member }) => member),
+    );
+    const after = read(members.reduce(withMemberSettings, withClusterDirectives(text, shared))).plan;
+    t.deepEqual(after.cluster.systemd, {
+      Unit: { After: 'chronyd.service' },
+      Service: { IOWeight: 200, Nice: '-10', Environment: ['GOMAXPROCS=2', 'GOGC=50'] },
+    });
+    t.deepEqual(
+      after.members.map(({ systemd }) => systemd),
+      [{ Service: { CPUAffinity: '0' } }, { Service: { CPUAffinity: '1' } }],
+    );
+    const lost = accounts[0]?.outcomes.filter(({ kind }) => kind === 'lost').map(({ label }) => label);
+    t.deepEqual(lost, ['TOKEN', 'ExecStartPre= in the unit', 'IOWeight= in the unit']);
+  });

@@ -8,16 +8,9 @@ import type { Member, Plan, Settings } from '../../plan/plan.js';
 import { effectiveSettings, hasPeerNetwork } from '../../plan/plan.js';
 import { findRefusedSettings } from '../../plan/settings-checks.js';
 import { cipherSuites as allowedSuites } from '../../plan/values.js';
-import type { OldSetting } from './old-settings.js';
+import { accountForDirectives, isUnitSetting } from './kept-directives.js';
+import type { OldSetting, Outcome } from './old-settings.js';
 import { isEnabled, valueOfFlag } from './old-settings.js';
-
-export interface Outcome {
-  readonly kind: 'kept' | 'replaced' | 'lost';
-  /** Has no value that could be a secret. */
-  readonly label: string;
-  /** Why it is lost, or with which effect. */
-  readonly reason?: string;
-}
 
 export interface Account {
   /** The plan's entry, with what is kept. */
@@ -28,9 +21,6 @@ export interface Account {
 /** The plan has equivalents, or they only matter at a cluster's first start. */
 const replacedFlags =
   /^(name|(data|wal)-dir|config-file|advertise-client-urls|listen-peer-urls|initial-(advertise-peer-urls|cluster.*)|discovery.*|proxy.*|.*(cert|key|ca|crl)-file|.*client-cert-auth|.*auto-tls|peer-cert-allowed-.*)$/;
-
-/** `kept_variables` in templates/host/take-over.sh copies these. */
-const keptVariables = /^(GOMAXPROCS|GOGC|GOMEMLIMIT|GODEBUG|ETCD_UNSUPPORTED_ARCH)$/;
 
 const lost = (label: string, reason: string): Outcome => ({ kind: 'lost', label, reason });
 
@@ -108,7 +98,8 @@ function findUnusable(plan: Plan, settings: Settings, version: string): Readonly
 
 /** A value in the plan takes precedence over the old one. @param version of etcd after the takeover */
 export function accountForSettings(plan: Plan, before: Member, old: readonly OldSetting[], version: string): Account {
-  const member = withListenAddress(before, old);
+  const ofUnit = accountForDirectives(plan, before, old.filter(isUnitSetting));
+  const member = withListenAddress(ofUnit.member, old);
   const planned = effectiveSettings(plan, member);
   const isListener = (flag: string): boolean => listenerFlags.some((each) => each === flag);
   const isReplaced = (flag: string, value: string): boolean => replacedFlags.test(flag) || isDefault(flag, value);
@@ -121,8 +112,7 @@ export function accountForSettings(plan: Plan, before: Member, old: readonly Old
 
   function outcomesOf(setting: OldSetting): Outcome[] {
     const { label, flag, value } = setting;
-    if (flag === undefined)
-      return [keptVariables.test(label) ? { kind: 'kept', label } : lost(label, 'Quorate has no equivalent')];
+    if (flag === undefined) return [lost(label, 'Quorate has no equivalent')];
     if (isReplaced(flag, value)) return [{ kind: 'replaced', label }];
     if (flag === 'cipher-suites') return [cipherSuiteOutcome(plan, setting)];
     if (isListener(flag))
@@ -143,6 +133,6 @@ export function accountForSettings(plan: Plan, before: Member, old: readonly Old
   };
   return {
     member: Object.keys(settings).length === 0 ? member : { ...member, settings },
-    outcomes: old.flatMap(outcomesOf),
+    outcomes: [...old.filter((setting) => !isUnitSetting(setting)).flatMap(outcomesOf), ...ofUnit.outcomes],
   };
 }

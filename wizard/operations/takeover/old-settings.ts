@@ -9,6 +9,16 @@ export interface OldSetting {
   /** Undefined if it is not a known flag of etcd. */
   readonly flag: string | undefined;
   readonly value: string;
+  /** For a directive of the unit: its lines that are in effect. */
+  readonly directive?: { readonly name: string; readonly values: readonly string[] };
+}
+
+export interface Outcome {
+  readonly kind: 'kept' | 'replaced' | 'lost';
+  /** Has no value that could be a secret. */
+  readonly label: string;
+  /** Why it is lost, or with which effect. */
+  readonly reason?: string;
 }
 
 const toSetting = (label: string, flag: string, value: string): OldSetting => ({
@@ -71,7 +81,7 @@ export function fromConfiguration(document: unknown): OldSetting[] {
 
 /** Quorate's unit has equivalents. */
 const replacedDirectives =
-  /^(Description|Documentation|Type|ExecStart|Environment(File)?|User|Group|WorkingDirectory|StateDirectory|Restart(Sec)?|StartLimit\w+|Timeout(Start)?Sec|PermissionsStartOnly|OOMScoreAdjust|WantedBy)$/;
+  /^(Description|Documentation|Type|ExecStart|Environment(File)?|User|Group|WorkingDirectory|StateDirectory|Restart(Sec)?|StartLimit\w+|Timeout(Start)?Sec|PermissionsStartOnly|WantedBy)$/;
 const ownFileLimit = 65_536;
 
 function isReplacedDirective(name: string, value: string): boolean {
@@ -80,10 +90,25 @@ function isReplacedDirective(name: string, value: string): boolean {
   return replacedDirectives.test(name);
 }
 
-/** The directives that Quorate's unit has no equivalent for. */
+/** Each line adds to these. Of other directives that a takeover keeps, the last line counts. */
+const dependencies = /^(After|Before|Wants|Requires|RequiresMountsFor|OnFailure)$/;
+const lists = /^(Exec\w+|CPUAffinity|NUMAMask|(Block)?IO(Device|Read|Write)\w+)$/;
+
+function linesInEffect(name: string, earlier: readonly string[], value: string): readonly string[] {
+  // An empty value resets a directive, unless it is a dependency.
+  if (value === '') return dependencies.test(name) ? earlier : [];
+  return dependencies.test(name) || lists.test(name) ? [...earlier, value] : [value];
+}
+
+/** The directives that Quorate's unit has no equivalent for. @param text the unit, followed by its drop-ins */
 export function fromUnit(text: string): OldSetting[] {
   const joined = text.replace(/^[ \t]*[#;].*\n/gm, '').replace(/\\\r?\n/g, ' ');
-  return [...joined.matchAll(/^[ \t]*([\w-]+)[ \t]*=(.*)$/gm)].flatMap(([, name = '', value = '']) =>
-    isReplacedDirective(name, value.trim()) ? [] : [{ label: `${name}= in the unit`, flag: undefined, value }],
-  );
+  const directives = new Map<string, readonly string[]>();
+  for (const [, name = '', value = ''] of joined.matchAll(/^[ \t]*([\w-]+)[ \t]*=(.*)$/gm))
+    directives.set(name, linesInEffect(name, directives.get(name) ?? [], value.replace(/\s+/g, ' ').trim()));
+  return [...directives].flatMap(([name, lines]) => {
+    const values = lines.filter((value) => !isReplacedDirective(name, value));
+    if (values.length === 0) return [];
+    return [{ label: `${name}= in the unit`, flag: undefined, value: values.join(' '), directive: { name, values } }];
+  });
 }

@@ -3,7 +3,7 @@
 import { rootOf } from '#pki';
 import { readSigningCa } from '../../certificates/ca.js';
 import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
-import { withCipherSuites, withMemberSettings } from '../../plan/edit-text.js';
+import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
 import type { Plan } from '../../plan/plan.js';
 import { changeScopes } from '../../runtime/driver.js';
 import { inspectHosts } from '../../runtime/hosts/inspection.js';
@@ -22,10 +22,12 @@ import { openWorkspace } from '../../workspace.js';
 import type { Deployment, DeployOptions } from '../deploy/deploy.js';
 import { deploy } from '../deploy/deploy.js';
 import { applyPlanFiles } from '../plan-files.js';
-import type { Account, Outcome } from './kept-settings.js';
+import { shareDirectives } from './kept-directives.js';
+import type { Account } from './kept-settings.js';
 import { accountForSettings, keptCipherSuites } from './kept-settings.js';
 import type { OldMember } from './old-member.js';
 import { readOldMember } from './old-member.js';
+import type { Outcome } from './old-settings.js';
 import type { NewTrust } from './trust.js';
 import { describeTrustChanges, findTrustObstacles } from './trust.js';
 
@@ -81,14 +83,15 @@ async function planTakeover(workspace: Workspace, options: DeployOptions) {
   const addSuites = (text: string): string =>
     suites === undefined || plan.cluster.cipherSuites !== undefined ? text : withCipherSuites(text, suites);
   const withSuites = await previewPlanEdit(dir, addSuites);
-  const members = found.map(({ member, old, version }) => {
+  const changed = found.map(({ member, old, version }) => {
     const account = accountForSettings(withSuites, member, old.settings, version);
     reportAccount(report, account);
     for (const line of describeTrustChanges(plan, member, old, trust)) report.warn(escapeInvisible(line));
     return account.member;
   });
   if (revocations.size > 0) report.say(`the revocation list keeps ${pluralize(revocations.size, 'entry', 'entries')}`);
-  const edit: PlanEdit = (text) => members.reduce(withMemberSettings, addSuites(text));
+  const { shared, members } = shareDirectives(withSuites, changed);
+  const edit: PlanEdit = (text) => members.reduce(withMemberSettings, withClusterDirectives(addSuites(text), shared));
   return { edit, revocations };
 }
 
