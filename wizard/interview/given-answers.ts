@@ -4,6 +4,7 @@ import type { Options } from '../cli/catalogue/options.js';
 import type { Answers } from '../cli/prompts/question.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
+import { isVersion } from '../packaging/downloads.js';
 import { parseServerList } from '../plan/server-list.js';
 
 function placementAnswers({ hosts = [], filesOnly, staticPods }: Options<'init'>): Answers {
@@ -33,10 +34,11 @@ export function answersFromOptions(given: Options<'init'>): Answers {
 export function refuseMixtures(given: Options<'init'>, asks: boolean): void {
   const { hosts = [], filesOnly, staticPods, members, engine, etcd, node } = given;
   if (etcd !== undefined && engine === 'included') throw usageError('--etcd needs --engine etcd');
-  if (filesOnly && (etcd ?? node) !== undefined)
+  const hasEtcdFile = etcd !== undefined && !isVersion(etcd);
+  if (filesOnly && (hasEtcdFile || node !== undefined))
     throw usageError(
       '--files-only installs no programs',
-      'omit --etcd and --node; --engine etcd writes files for etcd',
+      '--etcd takes only a version here; --etcd FILE and --node are for the next step, which generates the installers',
     );
   if ((filesOnly || staticPods) && hosts.length === 0 && !asks) {
     const options = [...(filesOnly ? ['--files-only'] : []), ...(staticPods ? ['--static-pods'] : [])];

@@ -248,7 +248,9 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   '--etcd': [
     installs({ hosts: ['db1'], etcd: '3.6.1' }, { cluster: { engine: 'etcd' } }, { etcd: '3.6.1' }),
     rejects('--etcd 3.6.1 --engine included', /--etcd needs --engine etcd/),
-    rejects(`${filesOnly} --etcd 3.6.1`, /installs no programs/),
+    plans(`${filesOnly} --etcd v3.6.1`, { cluster: { engine: 'etcd', etcdVersion: '3.6.1' } }),
+    plans(`${filesOnly} --static-pods --etcd 3.6.1`, { cluster: { etcdVersion: '3.6.1' } }),
+    rejects(`${filesOnly} --etcd ./etcd`, /installs no programs/),
   ],
   '--node': [
     installs({ hosts: ['db1'], node: '24.1.0' }, { cluster: { engine: 'included' } }, { node: '24.1.0' }),

@@ -115,7 +115,7 @@ judge('ssh', 'etcd').test('init with bad hosts or answers writes nothing', async
     ['init --for postgres --yes', 2, /not one of app, kubernetes, patroni/],
     ['init --files-only', 2, /needs the hosts' addresses\nhint: quorate init HOST… --files-only/],
     ['init 127.0.0.1:2379 --files-only', 2, /without ports/],
-    ['init 127.0.0.1 --files-only --etcd 3.6.0', 2, /installs no programs/],
+    ['init 127.0.0.1 --files-only --etcd ./etcd', 2, /installs no programs/],
     ['init 127.0.0.1 --files-only --members 3', 2, /differs from the number of hosts/],
     ['init --etcd 3.6.0 --yes', 2, /use the etcd that it has\nhint: omit --etcd/],
     ['init --node 24.0.0 --yes', 2, /use the node that it has/],

@@ -8,7 +8,7 @@ import type { Finding } from '../../errors/finding.js';
 import { publicAddress } from '../../plan/server-addresses.js';
 import { memberNames, parseServerList } from '../../plan/server-list.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
-import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
+import { automaticRelease, choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
 
 /** None if the members have no servers, or those could not be reached. */
@@ -70,6 +70,8 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
     const line = printMemberLine({ name: memberNames(servers)[at] ?? '', host, clientPort: 2379, peerPort: 2380 });
     yield assumed(planQuestion(answers, id, `Member ${at + 1} of ${servers.length}: name and address`, line));
   }
+  if (answers.run === 'files' && answers.engine === 'etcd')
+    yield assumed(planQuestion(answers, 'etcd', 'Version of etcd', automaticRelease));
   if (facts.length > 0) yield* preflightQuestions(answers, environment, facts);
 }
 
