@@ -1,7 +1,7 @@
 // The rendering functions as the package exports them: with checked options.
 
 import * as templates from '#templates';
-import { CallChecker, listOf, objectWith, optional, required, text } from './options.js';
+import { CallChecker, ifGiven, listOf, objectWith, optional, required, text } from './options.js';
 
 const checker = new CallChecker((message, hint) => new templates.TemplateError(message, {}, hint));
 
@@ -16,6 +16,10 @@ const unit = objectWith<templates.MemberUnit>({
   dataFolder: optional,
   writesLogs: optional,
   prefix: optional,
+  dataLink: ifGiven(text),
+  readinessPorts: ifGiven(objectWith({ client: required, peer: optional })),
+  notifiesFromChild: optional,
+  directives: ifGiven(objectWith<templates.UnitDirectives>({ Unit: optional, Service: optional })),
 });
 
 const copies = objectWith<templates.CertificateUnits>({
@@ -24,6 +28,18 @@ const copies = objectWith<templates.CertificateUnits>({
   to: text,
   files: listOf(text),
   prefix: optional,
+});
+
+const podFields = objectWith<templates.PodFields>({
+  labels: optional,
+  annotations: optional,
+  env: optional,
+  resources: optional,
+  priorityClassName: optional,
+  securityContext: optional,
+  startupProbe: optional,
+  livenessProbe: optional,
+  readinessProbe: optional,
 });
 
 const pod = objectWith<templates.StaticPod>({
@@ -37,6 +53,8 @@ const pod = objectWith<templates.StaticPod>({
   logFolder: optional,
   metricsPort: required,
   lowPort: optional,
+  dataLink: ifGiven(text),
+  fields: ifGiven(podFields),
 });
 
 const secret = objectWith<templates.TlsSecret>({

@@ -1,5 +1,4 @@
 import type { HostScript, InstallSteps, Variables } from '#templates';
-import type { Finding } from '../errors/finding.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { splitUrls } from '../plan/listeners.js';
 import { type Member, type Plan, serviceName } from '../plan/plan.js';
@@ -57,8 +56,6 @@ export interface HostLayout extends CommonLayout {
   startFiles(member: Member): readonly string[];
   /** Undefined if hosts keep the release that they have. */
   release(request: Omit<ReleaseRequest, 'service'>): Promise<Release | undefined>;
-  /** Why the host can't run members in this way. */
-  checkHost(facts: { readonly systemd: number | undefined; readonly kubelet: boolean }): readonly Finding[];
   /** The commands to run on the host when the member is down. */
   readonly restartLine: string;
   /** For the README of a files-only cluster. */

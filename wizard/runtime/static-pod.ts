@@ -5,7 +5,6 @@ import { engineFor } from '../engine/engines.js';
 import { usageError } from '../errors/usage.js';
 import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
-import { manualPath } from '../version.js';
 import { memberTree } from '../workspace/layout.js';
 import { staticPodSteps } from './host-contents.js';
 import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.js';
@@ -74,15 +73,6 @@ export function staticPodRuntime(plan: Plan): Runtime {
         throw usageError(`--program and --node have no effect: the kubelet pulls ${image}`);
       return built ?? { id: image, version: imageVersion(image) };
     },
-    checkHost: ({ kubelet }) =>
-      kubelet
-        ? []
-        : [
-            {
-              what: 'no kubelet runs there',
-              hint: `${manualPath('how-to/kubernetes')} shows how to run a standalone kubelet, without an API server`,
-            },
-          ],
     installSteps: () => staticPodSteps(plan, layout, manifestFolder, { name: image, isBuilt }),
     restartLine: 'systemctl restart kubelet; journalctl -eu kubelet',
     startedText: ({ name }) => `the kubelet starts ${name}`,

@@ -93,6 +93,8 @@ export const destroy = forOwnMembers((situation, plan) => {
 export const upgrade = forOwnMembers((situation, plan) => {
   const { mode } = situation.cluster;
   const isEtcd = plan.cluster.engine === 'etcd';
+  if (isEtcd && plan.cluster.etcdVersion !== undefined && plan.cluster.run !== 'local')
+    return [editPlanStep(situation, 'set cluster.etcdVersion to the next minor version')];
   if (isEtcd && ['static-pod', 'statefulset'].includes(plan.cluster.run))
     return [editPlanStep(situation, 'set cluster.image to the next minor version')];
   if (mode === 'statefulset') return [editPlanStep(situation, 'set cluster.image to the new image')];
