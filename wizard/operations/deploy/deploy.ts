@@ -17,6 +17,7 @@ import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
+import { findDropIns } from '../../runtime/hosts/tree.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { forgetRun } from '../../workspace/has-run.js';
@@ -154,6 +155,11 @@ export async function writeInstallers(
     paths.push(await writeInstaller(member, { plan, dir, layout, folder, release, tools, lineage }));
   }
   return paths;
+}
+
+export async function warnOfDropIns(workspace: Workspace): Promise<void> {
+  for (const path of await findDropIns(workspace))
+    workspace.report.warn(`${path} is not installed; move its lines to cluster.systemd in the plan`);
 }
 
 /** The members that are named, or all. @throws WizardError `usage` */
