@@ -47,9 +47,9 @@ export const areStopped = (members: readonly MemberReport[]): boolean =>
 
 /** Only the member's log can show why it is down. */
 const repairWithoutSsh = (plan: Plan): Hint => [
-  { text: runtimeFor(plan).texts.restartMember() },
-  { text: 'a member stays down while its data is gone, as when its disk is not mounted' },
   { text: 'if its data or its host is lost', command: ['recover'] },
+  { text: `otherwise, ${runtimeFor(plan).texts.restartMember()}` },
+  { text: 'a member stays down while its data is gone, as when its disk is not mounted' },
 ];
 
 function runningProblems({ plan, cluster, isDeployed, hasRun, awaitsTakeover }: Health): DoctorFinding[] {

@@ -51,10 +51,12 @@ function violationsOf(check: HostCheckInput, severity: HostRequirement['severity
 }
 
 /** What has to be fixed before anything is changed. */
-export const checkHost = (check: HostCheckInput): readonly Finding[] => [
-  ...violationsOf(check, 'error').map(({ what, hint, field }) => ({ what, hint, ...(field && { field }) })),
-  ...(check.isAdopted ? checkTakeOver(check) : []),
-];
+export function checkHost(check: HostCheckInput): readonly Finding[] {
+  return [
+    ...violationsOf(check, 'error').map(({ what, hint, field }) => ({ what, hint, ...(field && { field }) })),
+    ...(check.isAdopted ? checkTakeOver(check) : []),
+  ];
+}
 
 /** Whether its host lacks an address that it listens on. */
 export const lacksAddress = ({ member, probe }: HostCheckInput): boolean =>
