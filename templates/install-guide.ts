@@ -137,7 +137,7 @@ const changeParagraphs = ({ isLongLived, tuning }: InstallGuide): readonly strin
   codeBlock(writeCommand([])),
   'Run them as in step 2, on one host at a time, and stop if one fails. An installer changes only what differs.\n' +
     'If its member needs a restart, it waits until that is healthy again. `quorate plan --live --dir ..` shows what is left.\n' +
-    'It refuses a restart that would cost the quorum, as while another member is down. `--ignore-quorum` accepts that outage.',
+    'An installer refuses a restart that would cost the quorum, as while another member is down. `--ignore-quorum` accepts that outage.',
   isLongLived
     ? "The members' certificates last as long as the CA. `quorate status` announces its expiry a year ahead."
     : 'Before the day that `quorate status` names, run `quorate cert renew --all --dir ..` and new installers.\n' +
