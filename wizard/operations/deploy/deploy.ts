@@ -17,8 +17,10 @@ import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
+import { findDropIns } from '../../runtime/hosts/tree.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
+import { forgetRun } from '../../workspace/has-run.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
@@ -123,9 +125,11 @@ export function removeFromHosts(
   consent: UninstallPrompts,
 ): Promise<boolean> {
   const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
-  return withLock(workspace.dir, workspace, () =>
-    withSshPool(workspace, () => uninstallMembers(context, members, consent)),
-  );
+  return withLock(workspace.dir, workspace, async () => {
+    const isDataGone = await withSshPool(workspace, () => uninstallMembers(context, members, consent));
+    if (members.length === workspace.plan.members.length) await forgetRun(workspace.dir);
+    return isDataGone;
+  });
 }
 
 /** Writes an installer for each member, for hosts without SSH. @returns their paths */
@@ -151,6 +155,11 @@ export async function writeInstallers(
     paths.push(await writeInstaller(member, { plan, dir, layout, folder, release, tools, lineage }));
   }
   return paths;
+}
+
+export async function warnOfDropIns(workspace: Workspace): Promise<void> {
+  for (const path of await findDropIns(workspace))
+    workspace.report.warn(`${path} is not installed; move its lines to cluster.systemd in the plan`);
 }
 
 /** The members that are named, or all. @throws WizardError `usage` */
