@@ -4,6 +4,7 @@ export type PkiErrorCode =
   | 'name-refused'
   | 'request-refused'
   | 'request-unreadable'
+  | 'key-compromised'
   // the authority
   | 'authority-absent'
   | 'authority-exists'

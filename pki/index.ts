@@ -85,6 +85,7 @@ export {
   syncFolder,
   writeNewFile,
 } from './files/write-files.js';
+export { refuseCompromisedKey } from './ledger/compromised-keys.js';
 export {
   type CertificateState,
   certificateStates,
@@ -170,6 +171,8 @@ export {
   isMlDsa,
   type KeyType,
   keyFingerprint,
+  keyFromPem,
+  keyIdOf,
   keyToPem,
   keyTypeOf,
   keyTypes,

@@ -8,6 +8,7 @@ import { PkiError } from '../errors.js';
 import { listFolder } from '../files/read-files.js';
 import { quote } from '../files/text.js';
 import { createFolderWithFiles, type NewFile, privateMode, publicMode } from '../files/write-files.js';
+import { refuseCompromisedKey } from '../ledger/compromised-keys.js';
 import type { LedgerEntry } from '../ledger/entry.js';
 import { currentUsername, Ledger, type LedgerContents } from '../ledger/ledger.js';
 import type { PendingCrl } from '../ledger/revocations.js';
@@ -83,12 +84,17 @@ const validityOf = ({ profile, days, now }: { profile: LeafRequest['profile']; d
   now: now ?? new Date(),
 });
 
-/** Issues certificates. The CA's key never leaves this object. */
+/**
+ * Issues certificates. The CA's key never leaves this object. Every method that certifies a key throws PkiError
+ * `key-compromised` if the key was revoked as compromised.
+ */
 export class Authority implements AuthorityChain {
   readonly certificate: Certificate;
   /** All certificates of this CA, including its own. */
   readonly ledger: Ledger;
   readonly issuers: readonly Certificate[];
+  /** @internal Compromised keys that the ledger may lack, such as those of earlier CAs. If it fails, nothing is issued. */
+  otherCompromisedKeys: (() => Promise<ReadonlySet<string>>) | undefined;
   readonly #key: AuthorityKey;
 
   /** @internal Use openAuthority or createAuthority. */
@@ -174,7 +180,7 @@ export class Authority implements AuthorityChain {
     );
     if (reasons.length > 0) rejectRequest(`the CA ${quote(commonName)}`, reasons);
     const key = keyPem === undefined ? await generateKey(keyType) : keyFromPem(keyPem, 'the key of the CA');
-    const serial = await this.ledger.reserve(now);
+    const serial = await this.#reserveSerial(key, commonName, now);
     const granted = {
       serial,
       commonName,
@@ -190,9 +196,17 @@ export class Authority implements AuthorityChain {
     return { ...(await this.#record('intermediate', toCertified(this, pem), now)), keyPem: keyToPem(key) };
   }
 
+  /** Every new certificate gets its serial here. @throws PkiError `key-compromised` */
+  async #reserveSerial(key: KeyObject, commonName: string, now: Date): Promise<string> {
+    const name = commonName || 'this request';
+    if (this.otherCompromisedKeys !== undefined) refuseCompromisedKey(await this.otherCompromisedKeys(), key, name);
+    refuseCompromisedKey(this.ledger.compromisedKeys(), key, name);
+    return this.ledger.reserve(now);
+  }
+
   /** Signs a request that the policy allows. */
   async #certify(request: LeafRequest, now: Date, key: KeyObject): Promise<Certified> {
-    const serial = await this.ledger.reserve(now);
+    const serial = await this.#reserveSerial(key, request.commonName, now);
     const certified = await signLeaf({ ...this.#issuer, chain: this }, { request, serial, now, key });
     return this.#record(profileName(request.profile), certified, now);
   }

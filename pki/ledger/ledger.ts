@@ -1,11 +1,18 @@
 // The ledger: all issued certificates and reserved serials of a CA. Entries are durable before a certificate is used.
 // Several processes may open it at once.
+
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { PkiError } from '../errors.js';
 import { toPem } from '../x509/pem.js';
 import type { RevocationReason } from '../x509/revocation-reasons.js';
+import {
+  compromisedKeysStamp,
+  keyIdsOfSerials,
+  readCompromisedKeys,
+  recordCompromisedKeys,
+} from './compromised-keys.js';
 import {
   certificateDerFromRow,
   encodeEntry,
@@ -69,6 +76,7 @@ export class Ledger {
   #batch: Promise<void> | undefined;
   /** The number of pages that current transactions may write. */
   #writingPages = 0;
+  #compromised: { readonly stamp: string; readonly ids: ReadonlySet<string> } | undefined;
 
   private constructor(tables: LedgerTables, { serial = newSerial }: LedgerOptions = {}) {
     this.#tables = tables;
@@ -166,13 +174,20 @@ export class Ledger {
     await this.#write(() => {
       for (const { entry, der } of added) this.#put({ ...entry, by: this.#by, at: now.toISOString() }, der);
     }, maxPagesPerCertificate * added.length);
+    // Their serials may have been revoked already.
+    this.#compromised = undefined;
   }
 
   /**
-   * Revokes certificates. This is durable when it returns. Existing revocations are not changed.
+   * Revokes certificates. This is durable when it returns. Existing revocations are not changed, but
+   * `key-compromise` applies to their keys too.
    * @returns the serials that were not revoked before
    */
-  revoke(serials: readonly string[], reason: RevocationReason, now: Date): Promise<readonly string[]> {
+  async revoke(serials: readonly string[], reason: RevocationReason, now: Date): Promise<readonly string[]> {
+    if (reason === 'key-compromise') {
+      const earlier = serials.filter((serial) => this.revocationOf(serial) !== undefined);
+      await this.addCompromisedKeys(keyIdsOfSerials(this.#tables, earlier));
+    }
     const revocation = { at: now.toISOString(), reason, by: this.#by };
     return this.#write(
       () => revokeAll(this.#tables, serials, revocation),
@@ -198,6 +213,23 @@ export class Ledger {
       () => {
         for (const [serial, revocation] of missing) revokeAll(this.#tables, [serial], revocation);
       },
+      maxPagesPerCertificate + Math.ceil(missing.length / 8),
+    );
+  }
+
+  /** @internal The `keyIdOf` of each key that is never certified again. @throws PkiError `ledger-damaged` */
+  compromisedKeys(): ReadonlySet<string> {
+    const stamp = compromisedKeysStamp(this.#tables);
+    if (this.#compromised?.stamp !== stamp) this.#compromised = { stamp, ids: readCompromisedKeys(this.#tables) };
+    return this.#compromised.ids;
+  }
+
+  /** @internal Records keys by their `keyIdOf`, such as those of another ledger. */
+  async addCompromisedKeys(ids: Iterable<string>): Promise<void> {
+    const missing = [...ids].filter((id) => !this.compromisedKeys().has(id));
+    if (missing.length === 0) return;
+    await this.#write(
+      () => recordCompromisedKeys(this.#tables, missing),
       maxPagesPerCertificate + Math.ceil(missing.length / 8),
     );
   }

@@ -149,12 +149,11 @@ export const keyFingerprint = (key: KeyObject): string =>
   `SHA256:${createHash('sha256').update(publicKeyDer(key)).digest('base64').replace(/=+$/, '')}`;
 
 /**
- * A fingerprint to read out on the phone: `3f9a 12c4 88d0 71be 0c55`, the first 80 bits. That is enough to prevent a
- * second key with the same one.
+ * Identifies a key in any encoding, by the first 80 bits of its SHA-256. That is enough to prevent a second key with
+ * the same id.
  */
-export const shortFingerprint = (key: KeyObject): string =>
-  createHash('sha256')
-    .update(publicKeyDer(key))
-    .digest('hex')
-    .slice(0, 20)
-    .replace(/(.{4})(?=.)/g, '$1 ');
+export const keyIdOf = (key: KeyObject): string =>
+  createHash('sha256').update(publicKeyDer(key)).digest('hex').slice(0, 20);
+
+/** A fingerprint to read out on the phone: `3f9a 12c4 88d0 71be 0c55`. */
+export const shortFingerprint = (key: KeyObject): string => keyIdOf(key).replace(/(.{4})(?=.)/g, '$1 ');

@@ -8,6 +8,7 @@ import { ignoredModes, ignoresModes } from '../util/file-modes.js';
 import { pluralize } from '../util/format.js';
 import { recordAdoptedMembers } from '../workspace/adoption.js';
 import { withDirLedgers } from '../workspace/authority.js';
+import { requireRevocationRecords } from '../workspace/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
 import { kitsFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
@@ -172,9 +173,14 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   }
 }
 
-/** Asks for the passphrase of the CA key before anything is written, if any step needs it. */
+/** Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key. */
 async function prepare(run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
   const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));
+  const issuing = made.filter(({ phase }) => phase === artifactPhases.certificates);
+  if (issuing.length > 0) {
+    const compromised = await requireRevocationRecords(run.dir);
+    for (const { checkKey } of issuing) await checkKey(run.dir, compromised);
+  }
   await made.find(({ prepare }) => prepare !== undefined)?.prepare?.(run);
 }
 

@@ -1,5 +1,14 @@
 import { join } from 'node:path';
-import { type Authority, certificateKeyType, isSignedBy, type KeyType, type LeafRequest, readCertificates } from '#pki';
+import {
+  type Authority,
+  certificateKeyType,
+  isSignedBy,
+  type KeyType,
+  keyFromPem,
+  keyIdOf,
+  type LeafRequest,
+  readCertificates,
+} from '#pki';
 import { issuedFolder, pkiFolder } from '../workspace/layout.js';
 import { hasCaMarker, outgoingCaFolders, rotationReplacesKeys, serverCaFolder } from '../workspace/rotation-stage.js';
 import type { ArtifactRunContext } from './run-context.js';
@@ -43,6 +52,12 @@ export async function needsNewKey(run: ArtifactRunContext, path: string, issuer:
     issuer === (await run.authority()) &&
     !(await hasCaMarker(dir, pkiFolder, 'leaked'))
   );
+}
+
+/** Whether `issuer` would refuse this private key. @param path names it in errors */
+export async function isCompromised(issuer: Authority, keyPem: string, path: string): Promise<boolean> {
+  const ids = (await issuer.otherCompromisedKeys?.()) ?? issuer.ledger.compromisedKeys();
+  return ids.size > 0 && ids.has(keyIdOf(keyFromPem(keyPem, path)));
 }
 
 /**

@@ -68,7 +68,7 @@ export const digestOf = (content: Buffer): string => hash('sha256', content);
 export const digestIfPresent = async (path: string): Promise<string | undefined> =>
   (await modeOf(path)) === undefined ? undefined : digestOf(await readBytes(path, maxCrlBytes));
 
-/** The serial numbers on a revocation list; none if it can't be read, which `cert verify` reports. */
+/** The serial numbers on a revocation list; none if it can't be read, so that reports work. Nothing is issued then. */
 export async function readCrlSerials(path: string): Promise<ReadonlySet<string>> {
   const { revoked = [] } = await readRevocationList(path).catch(() => ({ revoked: [] }));
   return new Set(revoked.map(({ serial }) => serial));

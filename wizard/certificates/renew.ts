@@ -3,9 +3,11 @@ import {
   authorityFiles,
   certificatesOf,
   dayMs,
+  keyIdOf,
   type LedgerEntry,
   pathExists,
   profileName,
+  publicKeyOf,
   replaceKeyPair,
   resolveProfile,
 } from '#pki';
@@ -18,6 +20,7 @@ import { command } from '../errors/hints.js';
 import { requirePeerNameKept } from '../runtime/peer-domain.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { withDirLedger } from '../workspace/authority.js';
+import { requireRevocationRecords } from '../workspace/compromised-keys.js';
 import { issuedFolder, membersFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
 import type { Session } from '../workspace/session.js';
@@ -71,7 +74,7 @@ async function renewalDays(dir: string, { artifact, certificate }: ManagedCertif
 export async function renewManagedCertificates(options: RenewOptions): Promise<readonly string[]> {
   const { dir, held, newKey, now, passphrases, signal, progress } = options;
   if (newKey) refuseElsewhere(held);
-  else refuseCompromised(held);
+  else if (held.length > 0) refuseCompromised(held, await requireRevocationRecords(dir));
   refuseMissing(held);
   for (const { artifact } of held)
     if (artifact.path.startsWith(membersFolder)) await requirePeerNameKept(dir, artifact.request.names);
@@ -113,9 +116,13 @@ function refuseElsewhere(held: readonly ManagedCertificate[]): void {
   throw new WizardError('key-elsewhere', what, { elsewhere, hint });
 }
 
-/** Refuses to renew a certificate for a compromised key. */
-function refuseCompromised(held: readonly ManagedCertificate[]): void {
-  const affected = held.filter(({ revocation }) => revocation?.reason === 'key-compromise');
+/** Names all keys that the CA would refuse, before any certificate is renewed. */
+function refuseCompromised(held: readonly ManagedCertificate[], ids: ReadonlySet<string>): void {
+  const affected = held.filter(({ certificate, revocation }) => {
+    const key = certificate && publicKeyOf(certificate);
+    // A ledger may have a revocation without its certificate.
+    return revocation?.reason === 'key-compromise' || (key !== undefined && ids.has(keyIdOf(key)));
+  });
   if (affected.length === 0) return;
   const compromised = affected.map(({ name }) => name);
   const what = `the key of ${compromised.join(', ')} is compromised: it gets no new certificate`;

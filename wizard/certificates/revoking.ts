@@ -11,6 +11,7 @@ import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { type AuthorityContext, openDirAuthority } from '../workspace/authority.js';
+import { readCompromisedKeys } from '../workspace/compromised-keys.js';
 import { withLock } from '../workspace/lock.js';
 import { finishCaSwap, listCaFolders } from '../workspace/rotation-stage.js';
 import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
@@ -123,6 +124,8 @@ async function changeLedgers<Result>(
       const revocations = new Map(ledgers.flatMap((ledger) => [...ledger.revocations()]));
       for (const ledger of ledgers) await ledger.adoptRevocations(revocations);
     }
+    const compromised = await readCompromisedKeys(job.dir, { skipDamaged: true });
+    for (const ledger of ledgers) await ledger.addCompromisedKeys(compromised);
     return { result, listed: await renewLists(job, opened, always) };
   } finally {
     for (const { authority } of opened) await authority.close();

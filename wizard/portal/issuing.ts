@@ -10,6 +10,7 @@ import type { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate } from '../plan/until.js';
 import type { PortalContext } from './context.js';
+import { EnrolmentError } from './errors.js';
 import type { PortalIssuer } from './files.js';
 
 type Origin = Pick<
@@ -18,6 +19,13 @@ type Origin = Pick<
 > & {
   readonly minutes?: number | undefined;
 };
+
+/** The portal has no ledger: DIR sends it the compromised keys. @throws WizardError `not-invited` */
+export async function refuseRevokedKey({ register }: PortalContext, name: string, key: KeyObject): Promise<void> {
+  await register.revocations();
+  if (register.isRevokedKey(deviceIdOf(key)))
+    throw new EnrolmentError(`${name} sent a revoked key`, 'this key was revoked', 'try again with a new key');
+}
 
 /** Issues a certificate that derives from an invitation, or from an earlier certificate. The caller records it. */
 export async function issueUserCertificate(
@@ -29,6 +37,7 @@ export async function issueUserCertificate(
   const { settings, seal, outgoing } = context.files;
   const keyId = deviceIdOf(key);
   const { name, account, device = keyId, deviceName, portalKeyType, minutes } = origin;
+  await refuseRevokedKey(context, name, key);
   const now = context.now();
   const { serial, notAfter, certificatePem } = await authority.issue({
     commonName: name,

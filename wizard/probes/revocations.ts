@@ -162,6 +162,13 @@ export async function confirmRevocations(
     const own = results.filter((each) => each.serial === serial);
     return own.length > 0 && own.every((each) => each.outcome === 'confirmed' && !isAccepted(each));
   };
-  await updateUnconfirmedRevocations(dir, now(), (present) => present.filter(({ serial }) => !isEnforced(serial)));
+  const withResult = (revocation: UnconfirmedRevocation): UnconfirmedRevocation => {
+    const own = results.filter(({ serial, member }) => serial === revocation.serial && member !== undefined);
+    if (own.length === 0 || revocation.probe === 'accepted') return revocation;
+    return { ...revocation, probe: own.some(isAccepted) ? 'accepted' : 'unanswered' };
+  };
+  await updateUnconfirmedRevocations(dir, now(), (present) =>
+    present.filter(({ serial }) => !isEnforced(serial)).map(withResult),
+  );
   return results.filter(({ serial }) => serial === undefined || serials.has(serial));
 }

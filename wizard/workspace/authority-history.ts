@@ -3,9 +3,9 @@
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, listSubfolders, pathExists, readCertificates, readRevocationList } from '#pki';
+import { authorityFiles, pathExists, readCertificates, readRevocationList } from '#pki';
 import { withDirLedger } from './authority.js';
-import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
+import { knownCaFolders } from './rotation-stage.js';
 
 export interface CrlSummary {
   /** The issuer's name: DER in hexadecimal. */
@@ -41,15 +41,7 @@ export async function readCrlSummary(path: string): Promise<CrlSummary> {
 
 /** The signing CA first. Needs no keys, which may be offline or deleted. @throws PkiError if a certificate can't be read */
 export async function knownAuthorities(dir: string): Promise<readonly KnownAuthority[]> {
-  const retired = (await listSubfolders(join(dir, 'retired'))).filter((name) => name.startsWith('pki-'));
-  const folders = [
-    pkiFolder,
-    nextPkiFolder,
-    oldPkiFolder,
-    interimPkiFolder,
-    droppedPkiFolder,
-    ...retired.map((name) => join('retired', name)),
-  ];
+  const folders = await knownCaFolders(dir);
   const found = await Promise.all(
     folders.map(async (folder) => {
       const path = join(dir, folder, authorityFiles.certificate);

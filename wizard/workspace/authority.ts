@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Authority, type Ledger, openAuthority, openLedger } from '#pki';
+import { requireRevocationRecords } from './compromised-keys.js';
 import { pkiFolder } from './layout.js';
 import { listCaFolders } from './rotation-stage.js';
 
@@ -29,10 +30,19 @@ export interface AuthorityContext {
  * @throws PkiError `authority-absent`, `authority-broken`, `passphrase-needed`, `passphrase-wrong`, `ledger-damaged`, or a
  * file system error · WizardError `cancelled`
  */
-export const openDirAuthority = (
+export async function openDirAuthority(
   { dir, passphrases = noPassphrases }: AuthorityContext,
   folder = pkiFolder,
-): Promise<Authority> => passphrases.open((passphrase) => openAuthority(join(dir, folder), passphrase));
+): Promise<Authority> {
+  const authority = await passphrases.open((passphrase) => openAuthority(join(dir, folder), passphrase));
+  // Read for the first certificate, so that a damaged revocation list can still be replaced.
+  let keys: Promise<ReadonlySet<string>> | undefined;
+  authority.otherCompromisedKeys = () => {
+    keys ??= requireRevocationRecords(dir);
+    return keys;
+  };
+  return authority;
+}
 
 /** Opens the CA of DIR for `work`, and closes it. @throws like `openDirAuthority`, and what `work` throws */
 export async function withDirAuthority<Result>(

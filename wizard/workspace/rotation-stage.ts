@@ -4,6 +4,7 @@ import {
   authorityFiles,
   ensureFolder,
   haveSameKey,
+  listSubfolders,
   parseCertificates,
   pathExists,
   pemOf,
@@ -75,6 +76,12 @@ export const listCaFolders = async (dir: string): Promise<readonly string[]> => 
   pkiFolder,
   ...(await existing(dir, [nextPkiFolder, oldPkiFolder, interimPkiFolder, droppedPkiFolder])),
 ];
+
+/** The folders of all CAs that DIR has or had, `pki` first. */
+export async function knownCaFolders(dir: string): Promise<readonly string[]> {
+  const retired = (await listSubfolders(join(dir, 'retired'))).filter((name) => name.startsWith('pki-'));
+  return [...(await listCaFolders(dir)), ...retired.map((name) => join('retired', name))];
+}
 
 /** The folders of the CAs that are trusted until `--finish`, the oldest first. */
 export const outgoingCaFolders = async (dir: string): Promise<readonly string[]> =>

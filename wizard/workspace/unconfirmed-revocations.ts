@@ -12,6 +12,8 @@ const revocationSchema = z.object({
   /** A certificate with the same serial number and no user, and its key, in PEM. */
   cert: z.string(),
   key: z.string(),
+  /** Whether a member has ever accepted it, or some have only failed to respond. Absent until it is tried. */
+  probe: z.enum(['accepted', 'unanswered']).optional(),
 });
 
 export type UnconfirmedRevocation = z.infer<typeof revocationSchema>;

@@ -1,14 +1,14 @@
 // A device is a key for which the portal issues certificates. It keeps its id when it moves to another key type. Pure.
 
 import { type KeyObject, X509Certificate } from 'node:crypto';
-import { dayMs, shortFingerprint } from '#pki';
+import { dayMs, keyIdOf } from '#pki';
 import type { PortalSettings } from '../../plan/plan.js';
 import type { AccessHistory } from '../history/events.js';
 import type { IssuedCertificate } from './invitations.js';
 import { predatesRemoval, type Revocations } from './revocations.js';
 
 /** The key's short fingerprint, without spaces. */
-export const deviceIdOf = (key: KeyObject): string => shortFingerprint(key).replaceAll(' ', '');
+export const deviceIdOf = (key: KeyObject): string => keyIdOf(key);
 
 export const certificateDeviceId = ({ device, certificate }: IssuedCertificate): string =>
   device ?? deviceIdOf(new X509Certificate(certificate).publicKey);

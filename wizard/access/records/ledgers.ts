@@ -1,7 +1,9 @@
 import { type Ledger, recordIssued } from '#pki';
 import { withDirLedger } from '../../workspace/authority.js';
+import { readCompromisedKeys } from '../../workspace/compromised-keys.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { listCaFolders } from '../../workspace/rotation-stage.js';
+import { certificateDeviceId, certificateKeyId } from './devices.js';
 import type { IssuedCertificate } from './invitations.js';
 import type { Revocations } from './revocations.js';
 
@@ -46,4 +48,21 @@ export async function updateLedgers(
     await withDirLedger({ dir }, update, folder);
   }
   return { certificates, lostDevices };
+}
+
+/**
+ * Makes the CA refuse the keys of revoked devices, as the portal does.
+ * @returns all keys that the CA refuses, for the portal
+ */
+export async function exchangeCompromisedKeys(
+  dir: string,
+  devices: readonly string[],
+  issued: readonly IssuedCertificate[],
+): Promise<ReadonlySet<string>> {
+  const revoked = new Set(devices);
+  if (revoked.size > 0) {
+    const laterKeys = issued.filter((each) => revoked.has(certificateDeviceId(each))).map(certificateKeyId);
+    await withDirLedger({ dir }, (ledger) => ledger.addCompromisedKeys([...revoked, ...laterKeys]));
+  }
+  return readCompromisedKeys(dir, { skipDamaged: true });
 }

@@ -2,6 +2,7 @@ import { WizardError } from '../../errors/errors.js';
 import { confusableSkeleton } from '../../plan/look-alikes.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { quoteValue } from '../../util/format.js';
+import type { Revocations } from './revocations.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 /** @param reason for the log and for administrators */
@@ -12,17 +13,27 @@ export const nameTakenError = (name: string, reason: string): WizardError =>
   });
 
 /**
- * Refuses a name for a new user that a user or a member has, or that looks like one.
+ * Refuses a name for a new user that a user or a member has, that looks like one, or that is held after a removal.
  * @param mayExist for an account that has owned the name before
  * @throws WizardError `not-invited`
  */
-export async function checkNameIsFree({ client }: EncryptedStore, name: string, mayExist = false): Promise<void> {
+export async function checkNameIsFree(
+  { client }: EncryptedStore,
+  revocations: Revocations,
+  name: string,
+  mayExist = false,
+): Promise<void> {
   const [users, members] = await Promise.all([
     client.auth.userList(storeCallOptions),
     client.memberList(storeCallOptions),
   ]);
   if (name === rootUserAndRole) throw nameTakenError(name, `${rootUserAndRole} is the administrator of the store`);
   if (!mayExist && users.includes(name)) throw nameTakenError(name, `${name} is a user already`);
+  if (revocations.users.some((each) => each.name === name && each.nameState === 'held'))
+    throw nameTakenError(
+      name,
+      `the name ${name} can't be used again: a member may accept a certificate of the removed user. Once all reject it, quorate apply --live frees the name`,
+    );
   const looks = confusableSkeleton(name);
   // A member's certificate would sign in as this user.
   if (members.some((member) => confusableSkeleton(member.name) === looks))

@@ -4,10 +4,22 @@ import type { AccessHistory } from '../history/events.js';
 // The revocations that the portal enforces. Copies are only ever merged, so neither a restore nor an old copy of DIR
 // undoes one.
 
+const removalSchema = z.object({
+  name: z.string(),
+  at: z.string(),
+  /** `held` while a member may accept a certificate of this user, so that no new user can get the name. */
+  nameState: z.enum(['held', 'released']).optional(),
+});
+
+export type Removal = z.infer<typeof removalSchema>;
+
+/** Of the copies of one removal, the one in the latest state counts. */
+const progressOf = ({ nameState }: Removal): number => [undefined, 'held', 'released'].indexOf(nameState);
+
 export const revocationsSchema = z.object({
   certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),
   /** The last removal of each name. It invalidates all earlier enrolments, including those that DIR has never seen. */
-  users: z.array(z.object({ name: z.string(), at: z.string() })),
+  users: z.array(removalSchema),
   /** The ids of keys that never get a certificate again. Missing in records of earlier releases. */
   devices: z.array(z.string()).default([]),
 });
@@ -24,10 +36,11 @@ export function mergeRevocations(all: readonly Revocations[], now: Date): Revoca
     .sort((a, b) => a.serial.localeCompare(b.serial));
   const users = all
     .flatMap((each) => each.users)
-    .sort((a, b) => a.name.localeCompare(b.name) || a.at.localeCompare(b.at));
+    .sort((a, b) => a.name.localeCompare(b.name) || a.at.localeCompare(b.at) || progressOf(a) - progressOf(b))
+    .map(({ name, at, nameState }): Removal => ({ name, at, ...(nameState && { nameState }) }));
   return {
     certificates: [...new Map(certificates.map(({ serial, ends }) => [serial, { serial, ends }])).values()],
-    users: [...new Map(users.map(({ name, at }) => [name, { name, at }])).values()],
+    users: [...new Map(users.map((each) => [each.name, each])).values()],
     devices: [...new Set(all.flatMap((each) => each.devices))].sort(),
   };
 }

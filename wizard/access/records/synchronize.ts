@@ -20,10 +20,11 @@ import {
 } from './devices.js';
 import { exchangeRecords, historyDigest, signInDigest } from './exchange.js';
 import { withExistingPortal } from './existing-portal.js';
+import { readRemovals, releasedRemovals } from './held-names.js';
 import { exchangeEvents, storeEvents } from './history.js';
 import { type InvitationWithId, type IssuedCertificate, PortalRecords } from './invitations.js';
 import { Journal, journalFolderIn } from './journal.js';
-import { type LostDevice, updateLedgers } from './ledgers.js';
+import { exchangeCompromisedKeys, type LostDevice, updateLedgers } from './ledgers.js';
 import { listPortalUsers, type PortalUser } from './people.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './revocations.js';
 import { readRoster } from './roster.js';
@@ -206,7 +207,7 @@ const revokedDevicesIn = (history: AccessHistory): string[] =>
 async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Uint8Array, now: Date) {
   const earlierSeals = await rememberRecordKey(dir, seal);
   const own = await openHistoryFile(dir).read();
-  const { removed: users } = await readRoster(plan, dir, now);
+  const users = await readRemovals(plan, dir, now);
   // Revocations are sent first: once the portal has them, it issues nothing that is missing from what is read here.
   const removals = mergeRevocations([{ certificates: [], users, devices: revokedDevicesIn(own) }], now);
   const stored = await withPortalRecords(plan, dir, async (records, store) => {
@@ -227,6 +228,7 @@ async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Ui
   const journaled = report ?? { issued: await journal.certificates(), history: await journal.history.read() };
   const all = [...journaled.issued, ...(stored?.issued ?? [])];
   return {
+    ownRemovals: users,
     stored,
     report: report && { ...report, history: report.history ?? own },
     known: [...new Map(all.map((each) => [each.serial, each])).values()],
@@ -253,10 +255,12 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   const history = await openHistoryFile(dir).record(deviceRevocations(inLedgers.lostDevices, collected), now);
   const devices = [
     ...revokedDevicesIn(history),
+    ...(await exchangeCompromisedKeys(dir, revokedDevicesIn(history), known)),
     ...inLedgers.lostDevices.map(({ issued }) => certificateDeviceId(issued)),
   ];
+  const users = releasedRemovals(collected.ownRemovals, collected.revocations.users);
   const revocations = mergeRevocations(
-    [collected.revocations, { certificates: inLedgers.certificates, users: [], devices }],
+    [collected.revocations, { certificates: inLedgers.certificates, users, devices }],
     now,
   );
   const events = report === undefined ? [] : eventsMissingFrom(report.history, history);

@@ -4,7 +4,9 @@ import {
   type ExistingKeyPair,
   haveSameKey,
   intermediatesOf,
+  isKeyPair,
   isSignedBy,
+  type KeyPairPaths,
   type KeyType,
   type Ledger,
   peerNameIn,
@@ -24,7 +26,7 @@ import type { PlannedValidity } from '../../plan/validity.js';
 import { withDirAuthority, withDirLedgers } from '../../workspace/authority.js';
 import { listCaFolders, outgoingCaFolders } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, createChange } from '../artifact.js';
-import { changesKeyType, needsNewKey, openIssuer } from '../issuer.js';
+import { changesKeyType, isCompromised, needsNewKey, openIssuer } from '../issuer.js';
 import type { ArtifactRunContext } from '../run-context.js';
 import { compareValidity, type KeyPairArtifact, keyPairKindBase } from './certificate.js';
 
@@ -77,6 +79,17 @@ async function readKeyFile(path: string): Promise<PortalKeyFile | undefined> {
   return text === undefined ? undefined : parsePortalKeyFile(text);
 }
 
+/** Without its certificate, it is recognized by its key. */
+async function isRevokedCa(authority: Authority, paths: KeyPairPaths, now: Date): Promise<boolean> {
+  const { ledger } = authority;
+  const { certificate } = await readExistingKeyPair(paths);
+  const keyPem = (await readKeyFile(paths.key))?.keyPem;
+  if (keyPem !== undefined && (await isCompromised(authority, keyPem, paths.key))) return true;
+  if (certificate !== undefined) return ledger.revocationOf(certificate.serial) !== undefined;
+  const revoked = [...ledger.select({ now, profiles: ['intermediate'], states: ['revoked'] })];
+  return keyPem !== undefined && revoked.some(({ serial }) => isKeyPair(ledger.certificateOf(serial) ?? '', keyPem));
+}
+
 /** Which keys stay when nothing has leaked. Without `keyPem`, a new one is generated. */
 async function keysToKeep(
   run: ArtifactRunContext,
@@ -127,8 +140,7 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
     const { path, keyPath, commonName, keyType, days, peerDomain, neighbour } = artifact;
     const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
     const authority = await run.authority();
-    const { certificate } = await readExistingKeyPair(paths);
-    const isRevoked = authority.ledger.revocationOf(certificate?.serial ?? '') !== undefined;
+    const isRevoked = await isRevokedCa(authority, paths, run.now());
     // First, because an interrupted run repeats this only while the revoked CA is in place.
     const notes: string[] = [];
     if (isRevoked && neighbour !== undefined) {

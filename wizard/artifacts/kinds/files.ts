@@ -10,6 +10,7 @@ import {
   writeNewFile,
 } from '#pki';
 import type { EngineName } from '../../plan/plan.js';
+import { requireReadableCrls } from '../../workspace/compromised-keys.js';
 import { generatePassword } from '../../workspace/passwords.js';
 import { readAdoptedServerCas } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
@@ -119,5 +120,6 @@ export const crlKind: ArtifactKind<At & { readonly kind: 'crl'; readonly engine:
 
 /** Copies the revocation list to a member's tree, atomically. @param path relative to DIR */
 export async function copyCrl(dir: string, path: string, engine: EngineName): Promise<void> {
+  await requireReadableCrls(dir);
   await replaceFile(join(dir, path), await readMemberCrl(dir, engine), publicMode);
 }

@@ -1,25 +1,42 @@
 // Tries at every member what `endCredentials` has ended.
 
+import { isDeepStrictEqual } from 'node:util';
+import { readRemovals } from '../../access/records/held-names.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
 import type { Probe } from '../../probes/members.js';
 import { confirmRevocations } from '../../probes/revocations.js';
 import { confirmed, unverified, type Verification } from '../../probes/verification.js';
 import { withLock } from '../../workspace/lock.js';
+import type { UnconfirmedRevocation } from '../../workspace/unconfirmed-revocations.js';
 import type { Workspace } from '../../workspace.js';
 import type { EndedCredentials } from './end.js';
+
+/** Tries revocations, and tells the portal which names of removed users it no longer has to hold. */
+function confirmAndReleaseNames(
+  workspace: Workspace,
+  wanted: (revocation: UnconfirmedRevocation) => boolean,
+  more: readonly Probe[] = [],
+): Promise<readonly Verification[]> {
+  const { plan, dir, signal, now } = workspace;
+  const read = async () => plan.portal && readRemovals(plan, dir, now());
+  return withLock(dir, { signal }, async () => {
+    const before = await read();
+    const results = await confirmRevocations(workspace, wanted, more);
+    if (!isDeepStrictEqual(before, await read())) await synchronizePortal(plan, dir, now());
+    return results;
+  });
+}
 
 export async function verifyEndedCredentials(
   workspace: Workspace,
   { names, serials, passwords }: Pick<EndedCredentials, 'names' | 'serials' | 'passwords'>,
   more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
-  const { plan, dir, signal, now } = workspace;
   if (names.length + serials.length === 0) return [];
-  const certificates = await withLock(dir, { signal }, () =>
-    confirmRevocations(
-      { plan, dir, signal, now },
-      ({ serial, subject }) => serials.includes(serial) || names.includes(subject),
-      more,
-    ),
+  const certificates = await confirmAndReleaseNames(
+    workspace,
+    ({ serial, subject }) => serials.includes(serial) || names.includes(subject),
+    more,
   );
   return [
     ...certificates,
@@ -35,4 +52,4 @@ export async function verifyEndedCredentials(
 
 /** For commands that apply the whole plan: tries every revocation that is not confirmed yet. */
 export const verifyAllRevocations = (workspace: Workspace): Promise<readonly Verification[]> =>
-  withLock(workspace.dir, { signal: workspace.signal }, () => confirmRevocations(workspace, () => true));
+  confirmAndReleaseNames(workspace, () => true);

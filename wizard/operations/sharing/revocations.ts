@@ -5,11 +5,14 @@ import { authorityFiles, PkiError, pathExists, type RevocationEntry, readText } 
 import { recordedRoster, writeRoster } from '../../access/records/roster.js';
 import { updateCrl } from '../../certificates/revoking.js';
 import { parsePlanText } from '../../plan/parse.js';
+import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { readCrlSummary } from '../../workspace/authority-history.js';
+import { readCompromisedKeys } from '../../workspace/compromised-keys.js';
 import { readDirKeyType } from '../../workspace/key-type.js';
 import { pkiFolder, planFile } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
+import { readUnconfirmedRevocations, updateUnconfirmedRevocations } from '../../workspace/unconfirmed-revocations.js';
 
 interface Revocations {
   readonly entries: ReadonlyMap<string, RevocationEntry>;
@@ -36,12 +39,19 @@ async function readRevocations(dir: string, { now, report }: Session): Promise<R
   }
 }
 
+/** `target` may lack the certificates from which the keys are known. */
+async function mergeCompromisedKeys(source: string, target: string): Promise<void> {
+  const ids = await readCompromisedKeys(source, { skipDamaged: true });
+  if (ids.size > 0) await withDirLedgers({ dir: target }, ([ledger]) => ledger.addCompromisedKeys(ids));
+}
+
 /**
  * Revokes in `target` what only `source` has revoked. The CA key is needed only if there is something.
  * @returns the serials
  * @throws like `updateCrl`
  */
 export async function mergeRevocations(session: Session, source: string, target: string): Promise<readonly string[]> {
+  await mergeCompromisedKeys(source, target);
   const { entries, crlNumber } = await readRevocations(source, session);
   if (entries.size === 0) return [];
   const present = (await readRevocations(target, session)).entries;
@@ -59,6 +69,8 @@ export async function mergeRevocations(session: Session, source: string, target:
     },
     true,
   );
+  const unconfirmed = (await readUnconfirmedRevocations(source, now)).filter(({ serial }) => missing.has(serial));
+  await updateUnconfirmedRevocations(target, now, (own) => [...unconfirmed, ...own]);
   return [...missing.keys()];
 }
 
@@ -74,5 +86,9 @@ export async function mergeRemovedUsers(source: string, target: string): Promise
   const current = missing.filter(({ name }) => to.users.some((user) => user.name === name));
   const added = missing.filter((user) => !current.includes(user) && !to.removed.some(({ name }) => name === user.name));
   await writeRoster(target, { ...to, removed: [...to.removed, ...added] });
+  await recordRemovalOfAdoptedUsers(
+    target,
+    added.map(({ name }) => name),
+  );
   return current.map(({ name }) => name);
 }

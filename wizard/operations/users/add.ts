@@ -16,6 +16,7 @@ import { confirmRevocations, expectRejection } from '../../probes/revocations.js
 import { kitProbe, userRolesProbe } from '../../probes/users.js';
 import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
+import { requireRevocationRecords } from '../../workspace/compromised-keys.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
@@ -130,6 +131,7 @@ export async function revokeAccessOfReusedNames(
   await requireIssuable(dir, await previewPlanEdit(dir, noting, invalidUserError));
   if (before === undefined) return;
   await requireCa(before, dir);
+  await requireRevocationRecords(dir);
   const workspace = openWorkspace(session, before);
   const names = users.map(({ name }) => name);
   for (const revoked of await revokeFormerHolders(workspace, names, issuedBy, now))

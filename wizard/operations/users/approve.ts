@@ -1,4 +1,5 @@
-import { X509Certificate } from 'node:crypto';
+import { type KeyObject, X509Certificate } from 'node:crypto';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   assertCsrAllowed,
@@ -7,6 +8,7 @@ import {
   csrNotes,
   ensureFolder,
   keyFingerprint,
+  keyIdOf,
   maxCsrBytes,
   PkiError,
   parseCertificateRequest,
@@ -15,19 +17,24 @@ import {
   readBytes,
   readText,
   readTextIfPresent,
+  refuseCompromisedKey,
+  replaceFile,
   shortFingerprint,
   subjectValues,
-  writeNewFile,
 } from '#pki';
+import { readStoredCsr } from '../../artifacts/kinds/certificate.js';
+import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteIfNeeded, quoteValue } from '../../util/format.js';
+import { requireRevocationRecords } from '../../workspace/compromised-keys.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
 import { openWorkspace } from '../../workspace.js';
+import { hasRevokedKit } from '../credentials/certificates.js';
 import { applyPlanFiles } from '../plan-files.js';
 import {
   type AddedUser,
@@ -62,7 +69,7 @@ export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
  * repeat.
  *
  * @throws WizardError `plan-missing`, `plan-refused`, `answer-refused`, `busy` · PkiError `request-unreadable`,
- * `request-refused` with all reasons, `file-exists`, or a file system error
+ * `request-refused` with all reasons, `key-compromised`, `file-exists`, or a file system error
  */
 export async function approveCsr(session: Session, { csr, roles, until }: Approval): Promise<Approved> {
   const { dir, signal } = session;
@@ -82,13 +89,17 @@ export async function approveCsr(session: Session, { csr, roles, until }: Approv
     const next = await previewPlanEdit(dir, edit, invalidUserError);
     const user = userOf(next);
     await check(csr, next, user, dir, now);
+    const compromised = await requireRevocationRecords(dir);
+    refuseCompromisedKey(compromised, csr.publicKey, user.name);
+    await checkEarlierRequest(dir, user.name, csr, compromised);
     await revokeAccessOfReusedNames(session, edit, [user], 'portal', now);
     await placeRequest(dir, user.name, csr);
     const workspace = openWorkspace(session, await editPlan(dir, edit, invalidUserError));
     await applyPlanFiles(workspace, { users: [user.name] });
+    const publicKey = await requireCertifiedKey(dir, user.name, csr);
     const added = await addUserToStore(workspace, user, now);
     if (added.store.reached) await recordUserGrants(workspace, [user], now);
-    return { ...added, ...fingerprintsOf(csr) };
+    return { ...added, ...fingerprintsOf({ publicKey }) };
   });
 }
 
@@ -151,18 +162,46 @@ async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: s
   assertCsrAllowed(request, authority.certificate);
 }
 
-/** Refuses to overwrite an approved request: the new one may come from an impostor. */
+const readCertifiedKey = async (dir: string, name: string): Promise<KeyObject> =>
+  new X509Certificate(await readText(join(dir, kitFiles(name).certificate))).publicKey;
+
+/** An approved request is replaced only after a revocation: the new one may come from an impostor. */
+async function checkEarlierRequest(
+  dir: string,
+  name: string,
+  csr: CertificateRequest,
+  compromised: ReadonlySet<string>,
+): Promise<void> {
+  if (await hasRevokedKit(dir, name)) {
+    if (keyIdOf(await readCertifiedKey(dir, name)) !== keyIdOf(csr.publicKey)) return;
+    throw invalidAnswerError(
+      `${csr.where} has the key for which ${name}'s certificate is revoked; nothing was changed`,
+      `ask the user for a request with a new key; to certify this one again: ${command('cert renew', name)}`,
+    );
+  }
+  const path = join(dir, kitFiles(name).csr);
+  const earlier = await readStoredCsr(path);
+  if (earlier === undefined || earlier.pem === csr.pem || compromised.has(keyIdOf(earlier.publicKey))) return;
+  const hint = `if ${name} has a new key, run ${command('cert revoke', name)} and approve again; to keep the old certificate valid, move ${path} away instead`;
+  throw new PkiError('file-exists', `another request of ${name} was approved before: ${path}`, { path, hint });
+}
+
 async function placeRequest(dir: string, name: string, csr: CertificateRequest): Promise<void> {
   const path = join(dir, kitFiles(name).csr);
-  const existing = await readTextIfPresent(path);
-  if (existing === csr.pem) return;
-  if (existing === undefined) {
-    await ensureFolder(join(dir, kitFolder(name)));
-    await writeNewFile(path, csr.pem, publicMode);
-    return;
-  }
-  const hint = `if ${name} has a new key, move ${path} away and approve again; revoke the old certificate`;
-  throw new PkiError('file-exists', `another request of ${name} was approved before: ${path}`, { path, hint });
+  await ensureFolder(join(dir, kitFolder(name)));
+  if ((await readTextIfPresent(path)) !== csr.pem) await replaceFile(path, csr.pem, publicMode);
+  // Apply would keep a revoked certificate. The ledger has a copy.
+  if (await hasRevokedKit(dir, name)) await rm(join(dir, kitFiles(name).certificate));
+}
+
+/** The key in the certificate that was written. @throws WizardError `unverified` if it is not that of the request */
+async function requireCertifiedKey(dir: string, name: string, csr: CertificateRequest): Promise<KeyObject> {
+  const key = await readCertifiedKey(dir, name);
+  if (keyIdOf(key) === keyIdOf(csr.publicKey)) return key;
+  const path = join(dir, kitFiles(name).certificate);
+  throw new WizardError('unverified', `no certificate was issued: ${path} has another key than ${csr.where}`, {
+    hint: 'move that certificate away, and approve again',
+  });
 }
 
 /**
@@ -177,7 +216,7 @@ export async function verifyKeyPossession(dir: string, name: string, requestFile
       `${csr.where} is not a request of ${name}`,
       `ask the user to run quorate user request ${name} --key ${name}.key`,
     );
-  const { publicKey } = new X509Certificate(await readText(join(dir, kitFiles(name).certificate)));
+  const publicKey = await readCertifiedKey(dir, name);
   if (keyFingerprint(csr.publicKey) === keyFingerprint(publicKey)) return;
   throw invalidAnswerError(
     `${csr.where} has the key ${shortFingerprint(csr.publicKey)}, but the certificate of ${name} has the key ${shortFingerprint(publicKey)}`,

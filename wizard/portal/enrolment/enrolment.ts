@@ -7,7 +7,13 @@ import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { portalKeyTypeFor } from '../device-keys.js';
 import { EnrolmentError, invitationEndedError } from '../errors.js';
-import { describeLostAccess, issueUserCertificate, readUserPermissions, type UserPermissions } from '../issuing.js';
+import {
+  describeLostAccess,
+  issueUserCertificate,
+  readUserPermissions,
+  refuseRevokedKey,
+  type UserPermissions,
+} from '../issuing.js';
 import { describeAccess, renderKitFiles } from '../kit.js';
 import { describeLastRequest } from '../request-state.js';
 import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
@@ -167,12 +173,8 @@ export class Enrolment {
     const context = this.#context;
     const key = readPublicKey(device.key);
     context.files.authority.checkKey(key);
-    if (context.register.isRevokedKey(deviceIdOf(key)))
-      throw new EnrolmentError(
-        `${admission.name} sent a revoked key`,
-        'this key was revoked',
-        'try again with a new key',
-      );
+    // Such a key does not wait for approval.
+    await refuseRevokedKey(context, admission.name, key);
     const { name, certificate, minutes, deviceName, by } = await this.turns.take(() =>
       this.#advance(admission, key, deviceNameOf(device)),
     );

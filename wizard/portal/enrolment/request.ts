@@ -12,6 +12,7 @@ import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { requestEvent } from '../decisions.js';
 import { EnrolmentError } from '../errors.js';
+import { refuseRevokedKey } from '../issuing.js';
 import type { RoleRequest } from '../signed-renewal.js';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';
@@ -101,6 +102,7 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     const reason = reasonOf(request);
     const key = readPublicKey(request.key);
     context.files.authority.checkKey(key);
+    await refuseRevokedKey(context, name, key);
     const secret = newTicket();
     const admission = await this.#turns.take(async () => {
       await this.#checkName(name);
@@ -139,7 +141,7 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
 
   async #checkName(name: string): Promise<void> {
     const { register, access } = this.#context;
-    await checkNameIsFree((await this.#context.connection()).store, name);
+    await checkNameIsFree((await this.#context.connection()).store, await register.revocations(), name);
     // After a restore the store may have forgotten a user.
     if ((await register.validOf(name)).length > 0)
       throw nameTakenError(name, `another user named ${name} has valid certificates`);

@@ -45,7 +45,7 @@ export async function resolveAccountUser(
   if (certificates.some((each) => each.account !== accountKey({ issuer, subject })))
     throw noAccessError(`another user named ${name} has valid certificates: quorate user remove ${name} revokes them`);
   const isUnlogged = claim?.owner === 'sign-in' && claim.account === undefined;
-  await checkNameIsFree(store, name, isUnlogged && certificates.length > 0);
+  await checkNameIsFree(store, await register.revocations(), name, isUnlogged && certificates.length > 0);
   // The store may lack a user after a restore.
   if (claim !== undefined && !isUnlogged) throw nameTakenError(name, `${name} is a user already`);
   return name;

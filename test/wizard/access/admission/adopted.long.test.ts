@@ -1,0 +1,30 @@
+import { appendFile, copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Portal } from '../../../../wizard/portal/server/portal.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { freePort } from '../../../support/ports.js';
+import { adopted, test } from '../../operations/adopt/adopted.js';
+import { deviceOf, newKey, outcomeOf } from './world.js';
+
+test("the portal holds a leaver's name until the adopted etcd reads the revocation list", async (t) => {
+  const { cluster, dir, run, handOut } = await adopted(t, { auth: 'certificate' });
+  const settings = { host: 'localhost', port: await freePort(), requests: { roles: ['app'] } };
+  await appendFile(join(dir, 'quorate.yaml'), `\nportal: ${JSON.stringify(settings)}\n`);
+  await run(0, 'user', 'add', 'sam', '--role', 'app');
+  const leaverWrites = await handOut('sam', '/app/a');
+  await run(0, 'user', 'remove', 'sam', '--yes');
+
+  const folders = { folder: join(dir, 'portal'), journalFolder: temporaryFolder(t) };
+  const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
+  t.teardown(() => portal.close());
+  const request = { name: 'sam', role: 'app', reason: 'work', from: '127.0.0.1', ...deviceOf(newKey()) };
+  await run(0, 'apply', '--live', '--yes');
+  t.regex(await outcomeOf(portal.requests.authorize(request)), /can't be used again.*quorate apply --live/);
+
+  await copyFile(join(dir, 'pki/ca.crl.der'), cluster.crlFile);
+  await cluster.restart({ readsCrl: true });
+  await run(0, 'apply', '--live', '--yes');
+  await portal.requests.authorize(request);
+  await run(0, 'user', 'approve', 'sam', '--yes');
+  t.false(await leaverWrites());
+});

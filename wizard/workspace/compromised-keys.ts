@@ -1,0 +1,58 @@
+// What DIR has to know about its revocations before it issues a certificate.
+
+import { join } from 'node:path';
+import { authorityFiles, openLedger, PkiError, pathExists, readRevocationList } from '#pki';
+import { command } from '../errors/hints.js';
+import { knownCaFolders, trustedCaFolders } from './rotation-stage.js';
+
+const hasLedger = (dir: string, folder: string): Promise<boolean> =>
+  pathExists(join(dir, folder, authorityFiles.ledger));
+
+/**
+ * The `keyIdOf` of each compromised key. It includes retired CAs, because a rotation keeps the keys.
+ * @param skipDamaged for ending access, which a damaged ledger of a retired CA must not prevent
+ * @throws PkiError `ledger-damaged`, or a file error
+ */
+export async function readCompromisedKeys(dir: string, { skipDamaged = false } = {}): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  for (const folder of await knownCaFolders(dir)) {
+    if (!(await hasLedger(dir, folder))) continue;
+    try {
+      for (const id of await readLedgerKeys(join(dir, folder))) ids.add(id);
+    } catch (error) {
+      if (!skipDamaged || !(error instanceof PkiError)) throw error;
+    }
+  }
+  return ids;
+}
+
+async function readLedgerKeys(folder: string): Promise<ReadonlySet<string>> {
+  const ledger = await openLedger(folder);
+  try {
+    return ledger.compromisedKeys();
+  } finally {
+    await ledger.close();
+  }
+}
+
+/** `apply` learns from these lists which certificates it must not renew. @throws PkiError `list-unreadable`, or a file error */
+export async function requireReadableCrls(dir: string): Promise<void> {
+  for (const folder of await trustedCaFolders(dir)) {
+    if (!(await hasLedger(dir, folder))) continue;
+    await readRevocationList(join(dir, folder, authorityFiles.crlDer)).catch((cause: unknown) => {
+      if (!(cause instanceof PkiError)) throw cause;
+      const hint = `${command('cert crl --renew')} creates it again; until then, no certificate is issued`;
+      throw new PkiError(cause.code, cause.message, { ...cause.details, hint, cause });
+    });
+  }
+}
+
+/**
+ * The CA calls this before it signs. Commands also call it before their first change, which needs no CA key.
+ * @returns the compromised keys @throws PkiError if a ledger or a revocation list can't be read
+ */
+export async function requireRevocationRecords(dir: string): Promise<ReadonlySet<string>> {
+  const ids = await readCompromisedKeys(dir);
+  await requireReadableCrls(dir);
+  return ids;
+}
