@@ -1,5 +1,6 @@
 import { appendFile, copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.js';
 import { Portal } from '../../../../wizard/portal/server/portal.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { freePort } from '../../../support/ports.js';
@@ -18,12 +19,14 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
   t.teardown(() => portal.close());
   const request = { name: 'sam', role: 'app', reason: 'work', from: '127.0.0.1', ...deviceOf(newKey()) };
-  await run(0, 'apply', '--live', '--yes');
+  // Apply starts a portal too, and exits with 2 because the member is not taken over.
+  t.teardown(async () => void (await stopBackgroundPortal(dir)));
+  await run(2, 'apply', '--live', '--yes');
   t.regex(await outcomeOf(portal.requests.authorize(request)), /can't be used again.*quorate apply --live/);
 
   await copyFile(join(dir, 'pki/ca.crl.der'), cluster.crlFile);
   await cluster.restart({ readsCrl: true });
-  await run(0, 'apply', '--live', '--yes');
+  await run(2, 'apply', '--live', '--yes');
   await portal.requests.authorize(request);
   await run(0, 'user', 'approve', 'sam', '--yes');
   t.false(await leaverWrites());
