@@ -27,6 +27,7 @@ const systemError = (code: string, path: string): Error => Object.assign(new Err
  * allows. After `crash` the files that were open never answer again, like those of a process that is gone.
  */
 export class SimulatedDisk implements Disk {
+  bytesRead = 0;
   readonly #random: () => number;
   #names = new Map<string, Inode>();
   #durableNames = new Map<string, Inode>();
@@ -199,8 +200,11 @@ export class SimulatedDisk implements Disk {
         };
         await this.#act(life, effect, { action: 'sync', path });
       },
-      readSync: (offset, length) =>
-        Uint8Array.from(inode.content.subarray(offset, Math.min(offset + length, inode.size))),
+      readSync: (offset, length) => {
+        const bytes = new Uint8Array(inode.content.subarray(offset, Math.min(offset + length, inode.size)));
+        this.bytesRead += bytes.length;
+        return bytes;
+      },
       size: () => inode.size,
       truncate: (size) =>
         this.#act(life, () => {

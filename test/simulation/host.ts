@@ -58,6 +58,10 @@ export class SimulatedHost {
   readonly disk: SimulatedDisk;
   /** Called with every end of a life: whoever waits for an answer will not get it. */
   onEnd: () => void = () => {};
+  /** How long each entry blocks the member. */
+  applyMs = 0;
+  /** How much longer each sync takes while a snapshot is being installed. */
+  installMs = 0;
   #life: Life | undefined;
   #isStarting = false;
   #isGone = false;
@@ -206,7 +210,7 @@ export class SimulatedHost {
     const { owner, schedule, random, self } = options;
     const clock = new SimulatedClock(schedule, owner);
     const disk = new SlowDisk(this.disk.boot(), (done) =>
-      schedule.at(owner, Math.ceil(random() * options.syncMsMax), done),
+      schedule.at(owner, Math.ceil(random() * options.syncMsMax) + (this.#installing > 0 ? this.installMs : 0), done),
     );
     const dir = this.#dir;
     for (const place of [dir.store, dir.snapshots]) await mkdir(place, { recursive: true });
@@ -257,10 +261,19 @@ export class SimulatedHost {
       throw new Error(`${self.name} was durable up to ${this.#durableBefore} and comes back at ${appliedIndex}`);
     this.#appliedBefore = appliedIndex;
     disk.slowDown();
+    this.#chargeForApplying(replica, clock);
     replica.start();
     this.#life = { clock, disk, replica };
     this.#isStarting = false;
     options.note(`starts at ${appliedIndex}`);
+  }
+
+  #chargeForApplying({ state }: Replica, clock: SimulatedClock): void {
+    const apply = state.apply.bind(state);
+    state.apply = (entry) => {
+      apply(entry);
+      if (this.applyMs > 0) clock.block(this.applyMs);
+    };
   }
 
   get #dir(): DataDir {

@@ -1,9 +1,10 @@
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError } from '../../cluster/errors.js';
 import type { MemberId } from '../../cluster/numbers.js';
 import type { Peer, PeerNetwork, RpcHandler } from '../../cluster/peers/network.js';
 import type { Message, SnapshotMetadata } from '../../cluster/raft/types.js';
+import { SimulatedLink } from './link.js';
 import type { Schedule } from './schedule.js';
 
 export interface NetworkHazards {
@@ -32,11 +33,14 @@ const strangersMs = 200;
 /** A member that crashed answers no more. */
 const answerMs = 5000;
 const strangersOwner = 600;
+/** Its events come before those of all members. */
+const socketsOwner = -1;
 
 /** A life of a member, and whom it takes for what. */
 interface Life {
   readonly place: Place;
   readonly receiver: Receiver;
+  readonly links: Map<MemberId, SimulatedLink>;
   peers: ReadonlySet<MemberId>;
   removed: ReadonlySet<MemberId>;
 }
@@ -56,6 +60,12 @@ export interface Place {
 /** Loses, repeats, delays and reorders messages, and copies snapshots, between members that are connected. */
 export class SimulatedNetwork {
   hazards: NetworkHazards = { lost: 0, repeated: 0, delayMsMax: 5, brokenOff: 0 };
+  /** The bandwidth of each connection. Without one, there are no connections or queues, only single messages. */
+  bytesPerMs: number | undefined;
+  /** In messages over connections. */
+  bytesSent = 0;
+  /** By the queues of connections that work. */
+  messagesDropped = 0;
   readonly #schedule: Schedule;
   readonly #connected = new Map<MemberId, Life>();
   readonly #cut = new Set<string>();
@@ -91,12 +101,14 @@ export class SimulatedNetwork {
       topics: new Map(),
       ...unheard,
     };
-    const life: Life = { place, receiver, peers: new Set(), removed: new Set() };
+    const life: Life = { place, receiver, links: new Map(), peers: new Set(), removed: new Set() };
     this.#connected.set(place.id, life);
     const isAlive = (): boolean => this.#connected.get(place.id) === life;
     return {
       send: (messages) => {
-        if (isAlive()) for (const message of messages) this.#send(place, message);
+        if (!isAlive()) return;
+        if (this.bytesPerMs === undefined) for (const message of messages) this.#send(place, message);
+        else this.#enqueue(life, messages);
       },
       onMessages: (callback) => {
         receiver.messages = callback;
@@ -125,7 +137,7 @@ export class SimulatedNetwork {
       onStranger: (callback) => {
         receiver.stranger = callback;
       },
-      connectedMs: () => 0,
+      connectedMs: (to) => (this.bytesPerMs !== undefined && this.reaches(place.id, to) ? 1 : 0),
       close: async () => {
         if (isAlive()) this.disconnect(place.id);
       },
@@ -152,6 +164,33 @@ export class SimulatedNetwork {
         if (this.#connected.get(place.id) === life) receiver.stopped(id);
       });
     }
+  }
+
+  #enqueue(from: Life, messages: readonly Message[]): void {
+    for (const to of new Set(messages.map((message) => message.to))) {
+      const link = from.links.get(to) ?? this.#openLink(from);
+      from.links.set(to, link);
+      const dropped = link.send(messages.filter((message) => message.to === to));
+      this.messagesDropped += dropped;
+      if (dropped > 0) this.#sayUnreachable(from.place, to);
+    }
+  }
+
+  #openLink(from: Life): SimulatedLink {
+    const { place } = from;
+    return new SimulatedLink({
+      transmit: (bytes, done) => {
+        this.bytesSent += bytes;
+        this.#schedule.at(place.owner, this.#transmissionMs(bytes), done);
+      },
+      deliver: (message) => {
+        if (this.#connected.get(place.id) === from) this.#send(place, message);
+      },
+    });
+  }
+
+  #transmissionMs(bytes: number): number {
+    return this.bytesPerMs === undefined ? 0 : Math.round(bytes / this.bytesPerMs);
   }
 
   #send(from: Place, message: Message): void {
@@ -184,7 +223,7 @@ export class SimulatedNetwork {
     });
   }
 
-  /** What has come during a pause is read some time after it. */
+  /** What has come during a pause is read some time after it; from a connection, at its end and in order. */
   #deliver(from: Place, message: Message): void {
     const target = this.#connected.get(message.to);
     if (target === undefined) return;
@@ -194,6 +233,8 @@ export class SimulatedNetwork {
     }
     const pauseMs = target.place.pausedUntil() - this.#schedule.now;
     if (pauseMs <= 0) target.receiver.messages([message]);
+    else if (this.bytesPerMs !== undefined)
+      this.#schedule.at(socketsOwner, pauseMs, () => this.#deliver(from, message));
     else this.#schedule.at(from.owner, pauseMs + this.#delay(from), () => this.#deliver(from, message));
   }
 
@@ -237,7 +278,8 @@ export class SimulatedNetwork {
   ): Promise<void> {
     if (!isAlive()) return new Promise(() => {});
     from.onTransfer(true);
-    await new Promise<void>((resolve) => this.#schedule.at(from.owner, 10 * this.#delay(from), resolve));
+    const durationMs = 10 * this.#delay(from) + this.#transmissionMs(statSync(file).size);
+    await new Promise<void>((resolve) => this.#schedule.at(from.owner, durationMs, resolve));
     if (!isAlive()) return new Promise(() => {});
     try {
       await this.#arrive(from, to, mark, file);
