@@ -15,6 +15,7 @@ import {
   txnFromProto,
   txnToProto,
 } from '../wire/requests.js';
+import { encodeWithSharedWriter } from '../wire/shared-writer.js';
 import {
   accessDeclarationFromProto,
   authChangeFromProto,
@@ -47,7 +48,7 @@ export function encodeCommand({ proposal, caller, action }: Command): Uint8Array
     message.authRevision = caller.authRevision;
   }
   try {
-    return quorate.Command.encode(message).finish();
+    return encodeWithSharedWriter(quorate.Command, message);
   } catch (cause) {
     throw new ClusterError('too-many-ops', 'the transactions are nested too deep', { cause });
   }

@@ -1,4 +1,4 @@
-// Encodes and decodes raft messages. Encoding copies an entry's data once, into the buffer that is sent. Decoding
+// Encodes and decodes raft messages. Encoding allocates only the buffer that is sent. Decoding
 // copies nothing: the data are views into the received buffer.
 
 import { ClusterError } from '../errors.js';
@@ -6,6 +6,7 @@ import { type Index, index, type MemberId, type Term, term } from '../numbers.js
 import type { Entry, EntryKind, Message, SnapshotMetadata } from '../raft/types.js';
 import { bigIntToLong, int64ToNumber, type ProtoInt64, toMemberId } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
+import { encodeWithSharedWriter } from '../wire/shared-writer.js';
 
 type Fields = quorate.PeerMessage.$Properties;
 
@@ -35,7 +36,7 @@ const indexOf = (field: Fields['index']): Index => index(int64ToNumber(field));
 const termOf = (field: Fields['term']): Term => term(int64ToNumber(field));
 
 export const encodeBatch = (messages: readonly Message[]): Uint8Array =>
-  quorate.PeerBatch.encode({ messages: messages.map(fieldsOf) }).finish();
+  encodeWithSharedWriter(quorate.PeerBatch, { messages: messages.map(fieldsOf) });
 
 function fieldsOf(message: Message): Fields {
   const { term } = message;

@@ -3,7 +3,7 @@ import { type Logger, RateLimitedLog } from '../logger.js';
 import { PeerMetrics } from '../metrics.js';
 import { formatHexId } from '../numbers.js';
 import type { Message } from '../raft/types.js';
-import { encodeBatch } from './codec.js';
+import { BatchEncoder } from './batch-encoder.js';
 import { type DialOptions, dial, dialAny } from './dial.js';
 import { SendQueue } from './limits.js';
 import type { Peer } from './network.js';
@@ -70,14 +70,14 @@ export class PeerLink {
     return this.#connectedSince === undefined ? 0 : performance.now() - this.#connectedSince;
   }
 
-  send(messages: readonly Message[]): void {
+  send(messages: readonly Message[], encoder: BatchEncoder): void {
     const { queue, queueDisconnected } = this.#dialing.limits;
     const dropped = this.#queue.push(messages, this.#stream === undefined ? queueDisconnected : queue);
     if (dropped > 0) {
       this.#metrics.sendFailures += dropped;
       this.#unreachable();
     }
-    this.#flush();
+    this.#flush(encoder);
   }
 
   /** Retries at once, because the peer has just connected to this member. */
@@ -173,12 +173,12 @@ export class PeerLink {
     this.#flush();
   }
 
-  #flush(): void {
+  #flush(encoder = new BatchEncoder()): void {
     const { batchBytes, streamBytesMax } = this.#dialing.limits;
     const stream = this.#stream;
     if (!stream?.isOpen) return;
     while (this.#queue.length > 0 && stream.waitingBytes < streamBytesMax) {
-      const batch = encodeBatch(this.#queue.take(batchBytes));
+      const batch = encoder.encode(this.#queue.take(batchBytes));
       this.#metrics.sentBytes += batch.length;
       stream.write(batch);
     }

@@ -9,6 +9,7 @@ import type { MemberId } from '../numbers.js';
 import type { Message, SnapshotMetadata } from '../raft/types.js';
 import { TlsAdmissionControl } from '../tls/admission.js';
 import type { TlsMaterial } from '../tls/material.js';
+import { BatchEncoder } from './batch-encoder.js';
 import { decodeBatch } from './codec.js';
 import type { DialOptions } from './dial.js';
 import type { PeerIdentity } from './handshake.js';
@@ -140,7 +141,8 @@ export class TcpPeerNetwork implements PeerNetwork {
   }
 
   send(messages: readonly Message[]): void {
-    for (const [to, own] of byReceiver(messages)) this.#connections.get(to)?.link.send(own);
+    const encoder = new BatchEncoder();
+    for (const [to, own] of byReceiver(messages)) this.#connections.get(to)?.link.send(own, encoder);
   }
 
   onMessages(callback: OnMessages): void {
