@@ -6,6 +6,7 @@ import type { ActionOutcome } from './operations/action.js';
 
 interface Waiter {
   readonly deadline: number;
+  readonly bytes: number;
   resolve(outcome: ActionOutcome): void;
   reject(error: ClusterError): void;
 }
@@ -17,6 +18,7 @@ export class PendingProposals {
   readonly #waiters = new Map<number, Waiter>();
   readonly #metrics: Metrics;
   #sequence: number;
+  #bytes = 0;
 
   /** `firstSequence` must be random at each start, so that entries proposed before a restart match no caller. */
   constructor(proposer: MemberId, firstSequence: number, metrics = new Metrics()) {
@@ -29,6 +31,11 @@ export class PendingProposals {
     return this.#waiters.size;
   }
 
+  /** The size of their commands. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   has({ sequence }: ProposalId): boolean {
     return this.#waiters.has(sequence);
   }
@@ -39,11 +46,17 @@ export class PendingProposals {
   }
 
   /** `deadline` is in the driver's clock and not earlier than the previous call's. Rejects with a ClusterError. */
-  wait({ sequence }: ProposalId, deadline: number, signal: AbortSignal | undefined): Promise<ActionOutcome> {
+  wait(
+    { sequence }: ProposalId,
+    bytes: number,
+    deadline: number,
+    signal: AbortSignal | undefined,
+  ): Promise<ActionOutcome> {
     if (signal?.aborted) return Promise.reject(cancelledError());
     signal?.addEventListener('abort', () => this.#reject(sequence, cancelledError()), { once: true });
     return new Promise((resolve, reject) => {
-      this.#waiters.set(sequence, { deadline, resolve, reject });
+      this.#waiters.set(sequence, { deadline, bytes, resolve, reject });
+      this.#bytes += bytes;
     });
   }
 
@@ -53,6 +66,7 @@ export class PendingProposals {
     const waiter = this.#waiters.get(id.sequence);
     if (waiter === undefined) return;
     this.#waiters.delete(id.sequence);
+    this.#bytes -= waiter.bytes;
     if (result instanceof ClusterError) waiter.reject(result);
     else waiter.resolve(result);
   }
@@ -81,6 +95,7 @@ export class PendingProposals {
     const waiter = this.#waiters.get(sequence);
     if (waiter === undefined) return;
     this.#waiters.delete(sequence);
+    this.#bytes -= waiter.bytes;
     this.#metrics.proposalsFailed += 1;
     waiter.reject(error);
   }

@@ -1,5 +1,6 @@
 // The public interface of cluster/ for checking the settings of members (`#cluster/settings`). It does not load the server.
 
+export { requiredDiskBytes } from './config/checks/disk-space.js';
 export { checkSettings, describeSetting } from './config/checks/settings.js';
 export { flagNames, flagToEnvName } from './config/flags/flags.js';
 export { replacedCaSerial, toCertificateId } from './tls/certificate-id.js';

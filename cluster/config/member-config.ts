@@ -3,6 +3,7 @@ import type { AllowedNames, CertificateRules } from '../tls/certificate-rules.js
 import type { TlsFiles } from '../tls/pair.js';
 import type { TlsProtocol } from '../tls/protocol.js';
 import { checkDataFlags, checkFlags } from './checks/checks.js';
+import { quotaBytes } from './checks/disk-space.js';
 import { ignoredFeatureGates } from './flags/feature-gates.js';
 import { type FlagValues, initialCluster } from './flags/flags.js';
 import { parseAutoCompaction, parseLogRotation, throwFlagFindings } from './flags/texts.js';
@@ -121,8 +122,6 @@ const auditLog = (values: FlagValues) =>
         megabytesMax: values['audit-log-max-size'],
         filesMax: values['audit-log-max-files'],
       };
-
-const quotaBytes = (given: number): number | undefined => (given < 0 ? undefined : given === 0 ? 2 * 1024 ** 3 : given);
 
 export type LogConfig = Readonly<ReturnType<typeof logConfig>>;
 

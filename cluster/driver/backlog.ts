@@ -1,8 +1,7 @@
 import type { ProposalId } from '../apply/command.js';
-import type { Term } from '../numbers.js';
+import { noMember, type Term } from '../numbers.js';
 import type { ProposeResult } from '../raft/core.js';
-import type { Raft } from '../raft/raft.js';
-import type { Proposal } from './parts.js';
+import type { DriverDependencies, Proposal } from './parts.js';
 
 /**
  * Limit for the commands in one proposal to raft, which a follower forwards as one message. A single command may exceed
@@ -10,27 +9,36 @@ import type { Proposal } from './parts.js';
  */
 const proposalBytesMax = 1 << 20;
 
-interface BacklogParts {
-  readonly raft: Raft;
-  awaited(id: ProposalId): boolean;
-  refuse(id: ProposalId, reason: 'full'): void;
-  abandon(last: ProposalId): void;
-}
+type BacklogParts = Pick<DriverDependencies, 'raft' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'>;
 
 /**
- * Proposals that raft has not accepted yet, because there is no leader or leadership is being transferred. Their
- * callers have deadlines.
+ * Proposals that raft has not accepted yet, because there is no leader, leadership is being transferred, or this follower
+ * has forwarded a full window. Their callers have deadlines.
  */
 export class ProposalBacklog {
   readonly #parts: BacklogParts;
+  readonly #windowBytes: number;
+  #isWindowFull = false;
   #commands: readonly Proposal[] = [];
   #changes: readonly Proposal[] = [];
   #arrived: Proposal[] = [];
   /** The last command that raft has accepted in each term. */
   readonly #lastOfTerm = new Map<Term, ProposalId>();
 
-  constructor(parts: BacklogParts) {
+  constructor(parts: BacklogParts, windowBytes: number) {
     this.#parts = parts;
+    this.#windowBytes = windowBytes;
+  }
+
+  /** Whether commands wait until earlier ones are applied. */
+  get waitsForWindow(): boolean {
+    return this.#isWindowFull && this.#commands.length > 0;
+  }
+
+  /** Frees the commands whose callers are gone, also while none can be proposed. */
+  sweep(): void {
+    this.#commands = this.#stillAwaited(this.#commands);
+    this.#arrived = this.#stillAwaited(this.#arrived);
   }
 
   add(proposal: Proposal): void {
@@ -59,7 +67,7 @@ export class ProposalBacklog {
   /**
    * Drops unsent proposals whose caller has timed out, so that a change is not made long after its error was reported.
    */
-  #stillAwaited(proposals: readonly Proposal[]): readonly Proposal[] {
+  #stillAwaited(proposals: readonly Proposal[]): Proposal[] {
     return proposals.filter(({ id }) => this.#parts.awaited(id));
   }
 
@@ -68,15 +76,35 @@ export class ProposalBacklog {
       this.#commands.length === 0 ? this.#arrived : [...this.#commands, ...this.#arrived],
     );
     this.#arrived = [];
-    while (waiting.length > 0) {
-      const batch = firstBatch(waiting);
+    let room = this.#roomInWindow(waiting);
+    while (waiting.length > 0 && room > 0) {
+      const batch = firstBatch(waiting, Math.min(room, proposalBytesMax));
       const verdict = this.#parts.raft.propose(batch.map(({ data }) => data));
       if (isToWait(verdict)) break;
       if (verdict === 'full') for (const { id } of batch) this.#parts.refuse(id, 'full');
       this.#lastOfTerm.set(this.#parts.raft.term, (batch.at(-1) as Proposal).id);
       waiting = waiting.slice(batch.length);
+      room -= bytesOf(batch);
     }
+    this.#isWindowFull = room <= 0;
     this.#commands = waiting;
+    if (this.#isWindowFull) this.#refuseOverdue();
+  }
+
+  #roomInWindow(unsent: readonly Proposal[]): number {
+    const { raft, awaitedBytes } = this.#parts;
+    if (raft.leader === noMember || raft.role === 'leader') return Number.POSITIVE_INFINITY;
+    const forwardedBytes = awaitedBytes() - bytesOf(unsent);
+    return this.#windowBytes - forwardedBytes;
+  }
+
+  /** Unlike a timeout, a refusal tells the client that its write was not made. */
+  #refuseOverdue(): void {
+    const now = this.#parts.clock.now();
+    for (const { id, forwardBy } of this.#commands) {
+      if (forwardBy > now) return;
+      this.#parts.refuse(id, 'full');
+    }
   }
 
   #feedChanges(): void {
@@ -91,14 +119,16 @@ export class ProposalBacklog {
   }
 }
 
+const bytesOf = (proposals: readonly Proposal[]): number => proposals.reduce((sum, { data }) => sum + data.length, 0);
+
 const isToWait = (verdict: ProposeResult): boolean => verdict === 'no-leader' || verdict === 'transferring';
 
 /** The first proposal, and all following ones that fit into the limit. */
-function firstBatch(proposals: readonly Proposal[]): readonly Proposal[] {
+function firstBatch(proposals: readonly Proposal[], bytesMax: number): readonly Proposal[] {
   let bytes = 0;
   const end = proposals.findIndex(({ data }, at) => {
     bytes += data.length;
-    return at > 0 && bytes > proposalBytesMax;
+    return at > 0 && bytes > bytesMax;
   });
   return end < 0 ? proposals : proposals.slice(0, end);
 }

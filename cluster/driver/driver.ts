@@ -3,7 +3,9 @@ import { ClusterError, messageOf } from '../errors.js';
 import { RateLimitedLog } from '../logger.js';
 import { type Index, type MemberId, noMember } from '../numbers.js';
 import type { Entry, Message, RaftStatus, Ready, SnapshotMetadata } from '../raft/types.js';
+import { ApplySlices } from './apply-slices.js';
 import { ProposalBacklog } from './backlog.js';
+import { Inbox } from './inbox.js';
 import { installSnapshot } from './installation.js';
 import type { DriverDependencies, DriverOptions, Leadership, Proposal } from './parts.js';
 import { sendSnapshot } from './snapshot-sending.js';
@@ -27,7 +29,8 @@ export class Driver {
   readonly #log: RateLimitedLog;
   readonly #turns: TurnScheduler;
   readonly #cancels: Cancel[] = [];
-  #inbox: Message[] = [];
+  readonly #inbox: Inbox;
+  readonly #slices: ApplySlices;
   #stoppedPeers: MemberId[] = [];
   #ticks = 0;
   #writesUnderWay = 0;
@@ -43,16 +46,15 @@ export class Driver {
   constructor(parts: DriverDependencies, options: DriverOptions) {
     this.#parts = parts;
     this.#options = options;
-    const { snapshots } = parts;
-    this.#backlog = new ProposalBacklog(parts);
-    this.#commits = new StateCommitter(
-      {
-        ...parts,
-        copiesUnderWay: () => snapshots.underWay > 0,
-        onFailure: (error) => this.fail(error),
-      },
-      options,
-    );
+    this.#inbox = new Inbox(options);
+    this.#backlog = new ProposalBacklog(parts, options.windowBytes);
+    this.#slices = new ApplySlices({
+      clock: parts.clock,
+      apply: (entry) => this.#apply(entry),
+      onApplied: (entry, tookMs) => this.#noticeSlowEntry(entry, tookMs),
+      wake: () => this.#turns.wake(),
+    });
+    this.#commits = new StateCommitter({ ...parts, onFailure: (error) => this.fail(error) }, options);
     this.#turns = new TurnScheduler(parts.clock, () => this.#takeTurn());
     this.#leadership = leadershipOf(parts.raft);
     this.#log = new RateLimitedLog(parts.logger, 10_000, () => parts.clock.now());
@@ -64,6 +66,11 @@ export class Driver {
 
   get commitIndex(): Index {
     return this.#parts.raft.commit;
+  }
+
+  /** Whether committed entries wait only for their turn, and not for a disk. */
+  get isApplying(): boolean {
+    return this.#slices.hasEntries;
   }
 
   status(): RaftStatus {
@@ -91,6 +98,7 @@ export class Driver {
     this.#lastTickAt = clock.now();
     const tick = () => {
       this.#noticeLateTick();
+      this.#backlog.sweep();
       // Ticks are not counted during a snapshot installation, because messages are not handled either.
       if (!this.#installing) this.#ticks += 1;
       this.#turns.wake();
@@ -155,8 +163,7 @@ export class Driver {
   }
 
   #receive(messages: readonly Message[]): void {
-    const room = Math.max(0, this.#options.inboxMax - this.#inbox.length);
-    this.#inbox.push(...(messages.length > room ? messages.slice(0, room) : messages));
+    for (const message of messages) this.#inbox.add(message);
     this.#turns.wake();
   }
 
@@ -171,21 +178,40 @@ export class Driver {
 
   #turn(): void {
     const { raft, reads, machine } = this.#parts;
+    const wasBehind = this.#isBehind;
+    const appliedBefore = machine.appliedIndex;
     this.#reportApplied();
-    this.#feedRaft();
-    while (!this.#installing && raft.hasReady()) this.#handle(raft.takeReady());
+    this.#feedRaft(wasBehind);
+    do {
+      if (raft.hasReady()) this.#handle(raft.takeReady());
+      this.#slices.run();
+      this.#reportApplied();
+    } while (!this.#installing && raft.hasReady());
+    this.#slices.endTurn();
     reads.applied(machine.appliedIndex);
     if (machine.pendingBytes > this.#options.pendingBytesMax) this.#commitState();
     this.#noticeLeadership();
+    const hasCaughtUp = wasBehind && !this.#isBehind;
+    const mayForwardMore = this.#backlog.waitsForWindow && machine.appliedIndex > appliedBefore;
+    if (hasCaughtUp || mayForwardMore) this.#turns.wake();
   }
 
-  #feedRaft(): void {
+  /**
+   * A member that is behind accepts no new entries until it has applied the committed ones. The senders' windows then
+   * fill, so applying cannot fall behind without limit.
+   */
+  get #isBehind(): boolean {
+    const { tickMs, pauseApplyBytes } = this.#options;
+    return this.#slices.backlogMs > tickMs || this.#parts.machine.pendingBytes > pauseApplyBytes;
+  }
+
+  #feedRaft(isBehind: boolean): void {
     const { raft } = this.#parts;
     const { diskStalls } = raft;
     for (; this.#ticks > 0; this.#ticks -= 1) raft.tick();
     if (raft.diskStalls > diskStalls) this.#log.warn(stalledDisk, { 'local-member-id': raft.id }, stalledDisk);
-    const messages = this.#inbox;
-    this.#inbox = [];
+    const defersEntries = isBehind && this.#stoppedPeers.length === 0;
+    const messages = defersEntries ? this.#inbox.takeWithoutEntries() : this.#inbox.takeAll();
     for (const message of messages) {
       if (message.kind === 'append') this.#noticeContradiction(message);
       raft.step(message);
@@ -193,8 +219,9 @@ export class Driver {
     while (this.#stoppedPeers.length > 0) raft.reportStopped(this.#stoppedPeers.pop() as MemberId);
     // While the leader syncs its log, proposals collect into fewer, larger appends (about 1.1 x the throughput).
     // They must not wait for an idle log: proposals forwarded by followers can keep it busy indefinitely.
-    this.#backlog.feed(this.#writesUnderWay === 0 || this.#hasFinishedWrite || this.#leadership.role !== 'leader');
-    this.#hasFinishedWrite = false;
+    const isLogReady = this.#writesUnderWay === 0 || this.#hasFinishedWrite;
+    this.#backlog.feed((isLogReady && !isBehind) || this.#leadership.role !== 'leader');
+    if (!isBehind) this.#hasFinishedWrite = false;
     this.#feedReads();
   }
 
@@ -214,14 +241,13 @@ export class Driver {
     if (context !== undefined) raft.readIndex(context);
   }
 
-  /** Sends messages first, then writes, then applies: peers and disk work while this member applies entries. */
+  /** Sends messages first, then writes: peers and disk work while this member applies entries. */
   #handle(ready: Ready): void {
     const { reads } = this.#parts;
     this.#send(ready.messages);
     if (ready.snapshot === undefined) this.#persist(ready);
     else this.#install(ready, ready.snapshot);
-    if (ready.committed.length > 0) this.#apply(ready.committed);
-    this.#reportApplied();
+    this.#slices.add(ready.committed);
     reads.granted(ready.reads);
     reads.lost(ready.readsLost);
   }
@@ -235,20 +261,18 @@ export class Driver {
     if (machine.pendingBytes <= this.#options.pauseApplyBytes) raft.applied(machine.appliedIndex);
   }
 
-  #apply(entries: readonly Entry[]): void {
-    const { raft, machine, clock, onSlowApply } = this.#parts;
+  #apply(entry: Entry): void {
+    const { raft, machine } = this.#parts;
+    machine.apply(entry);
+    if (entry.kind === 'membership') raft.setMembership(machine.membership);
+    else if (entry.kind === 'empty') this.#backlog.termBegan(entry.term);
+  }
+
+  #noticeSlowEntry(entry: Entry, tookMs: number): void {
+    const { raft, onSlowApply } = this.#parts;
     const { slowApplyMs, tickMs } = this.#options;
-    let began = clock.now();
-    for (const entry of entries) {
-      machine.apply(entry);
-      if (entry.kind === 'membership') raft.setMembership(machine.membership);
-      else if (entry.kind === 'empty') this.#backlog.termBegan(entry.term);
-      const ended = clock.now();
-      const tookMs = ended - began;
-      if (tookMs > slowApplyMs) onSlowApply(entry, tookMs);
-      if (tookMs > tickMs) raft.reportSlowEntry(Math.floor(tookMs / tickMs));
-      began = ended;
-    }
+    if (tookMs > slowApplyMs) onSlowApply(entry, tookMs);
+    if (tookMs > tickMs) raft.reportSlowEntry(Math.floor(tookMs / tickMs));
   }
 
   #send(messages: readonly Message[]): void {
@@ -290,6 +314,8 @@ export class Driver {
 
   #install(ready: Ready, mark: SnapshotMetadata): void {
     this.#installing = true;
+    // The snapshot contains these entries.
+    this.#slices.clear();
     const writesBefore = this.#lastWrite;
     const underWay = async () => {
       await writesBefore;

@@ -8,6 +8,8 @@ export interface StateMachine {
   readonly durableIndex: Index;
   /** Size of the applied changes that are not durable yet. */
   readonly pendingBytes: number;
+  /** Size of the data file, and so of a snapshot. */
+  readonly size: number;
   readonly membership: Membership;
   /** The membership after the entry at `index` was applied; not available before the log's snapshot index. */
   membershipAt(index: Index): Membership;

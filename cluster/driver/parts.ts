@@ -8,12 +8,13 @@ import type { MemberId, Term } from '../numbers.js';
 import type { PeerNetwork } from '../peers/network.js';
 import type { Raft } from '../raft/raft.js';
 import type { Entry, Role } from '../raft/types.js';
+import type { InboxLimits } from './inbox.js';
 import type { StateMachine } from './machine.js';
 import type { LinearizableReads } from './reads.js';
 import type { SnapshotFiles } from './snapshots.js';
 import type { LogCompactionOptions } from './state-commits.js';
 
-export interface DriverOptions extends LogCompactionOptions {
+export interface DriverOptions extends LogCompactionOptions, InboxLimits {
   readonly tickMs: number;
   /** How long applied changes may wait before they are committed to disk. */
   readonly commitMs: number;
@@ -21,8 +22,8 @@ export interface DriverOptions extends LogCompactionOptions {
   readonly pendingBytesMax: number;
   /** With more than this, further entries wait for a commit. */
   readonly pauseApplyBytes: number;
-  /** Limit for messages from peers waiting for the next turn; more are dropped, because raft repeats them. */
-  readonly inboxMax: number;
+  /** Limit for the proposals that a follower has forwarded and not applied yet. */
+  readonly windowBytes: number;
   readonly slowApplyMs: number;
 }
 
@@ -37,6 +38,8 @@ export interface DriverDependencies {
   readonly logger: Logger;
   readonly metrics: Metrics;
   awaited(id: ProposalId): boolean;
+  /** The size of all proposals that are awaited. */
+  awaitedBytes(): number;
   /** Called for a proposal that raft will never accept; it was not appended anywhere. */
   refuse(id: ProposalId, reason: 'full'): void;
   /** Called when the pending proposals up to `last` were probably lost in a leader change. */
@@ -59,4 +62,6 @@ export interface Proposal {
   readonly kind: 'command' | 'membership';
   readonly id: ProposalId;
   readonly data: Uint8Array;
+  /** If a follower's window is still full at this time, it refuses the command, which would probably time out. */
+  readonly forwardBy: number;
 }

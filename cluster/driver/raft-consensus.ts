@@ -16,10 +16,12 @@ export interface ConsensusLimits {
   readonly electionMs: number;
   /** etcd uses 5 s plus twice the election timeout. */
   readonly requestTimeoutMs: number;
-  /** Maximum number of committed entries not applied yet; above it, requests are refused (etcd: 5000). */
+  /** Maximum number of committed entries that wait for the disk; above it, requests are refused (etcd: 5000). */
   readonly applyLagMax: number;
   /** Maximum number of waiting proposals, and of waiting reads. */
   readonly waitingMax: number;
+  /** Limit for the data of waiting proposals. The last one may exceed it. */
+  readonly waitingBytesMax: number;
   readonly sweepMs: number;
 }
 
@@ -57,12 +59,16 @@ export class RaftConsensus implements Consensus {
 
   async propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<ActionOutcome> {
     const { driver, proposals, clock } = this.#parts;
+    const { requestTimeoutMs, waitingBytesMax } = this.#limits;
     this.#admit(proposals.size);
+    if (proposals.bytes >= waitingBytesMax)
+      throw new ClusterError('too-many-requests', `${proposals.bytes} bytes of writes are waiting; retry later`);
     const id = proposals.nextId();
     const data = encodeCommand({ proposal: id, caller, action });
     this.#checkReplicable(data);
-    const outcome = proposals.wait(id, clock.now() + this.#limits.requestTimeoutMs, signal);
-    driver.propose({ kind: entryKindOf(action), id, data });
+    const now = clock.now();
+    const outcome = proposals.wait(id, data.length, now + requestTimeoutMs, signal);
+    driver.propose({ kind: entryKindOf(action), id, data, forwardBy: now + requestTimeoutMs / 2 });
     return outcome;
   }
 
@@ -125,7 +131,8 @@ export class RaftConsensus implements Consensus {
     if (this.#isRemoved) throw new ClusterError('stopped', 'this member was removed from the cluster');
     const { driver, machine } = this.#parts;
     const lag = driver.commitIndex - machine.appliedIndex;
-    if (lag > this.#limits.applyLagMax || waiting >= this.#limits.waitingMax) {
+    const isStalled = lag > this.#limits.applyLagMax && !driver.isApplying;
+    if (isStalled || waiting >= this.#limits.waitingMax) {
       throw new ClusterError(
         'too-many-requests',
         `${waiting} requests are waiting, and ${lag} committed entries are not applied yet`,

@@ -1,14 +1,19 @@
+import { heldLogBytesMax } from '../log/limits.js';
 import type { Log } from '../log/log.js';
 import type { Logger } from '../logger.js';
-import { index } from '../numbers.js';
+import { type Index, index } from '../numbers.js';
+import type { PeerNetwork } from '../peers/network.js';
+import type { Raft } from '../raft/raft.js';
 import type { StateMachine } from './machine.js';
+import type { SnapshotFiles } from './snapshots.js';
 
 interface StateCommitParts {
   readonly machine: StateMachine;
   readonly log: Log;
   readonly logger: Logger;
-  /** Whether snapshots are being sent to followers, which will need the log entries after them. */
-  copiesUnderWay(): boolean;
+  readonly raft: Pick<Raft, 'status'>;
+  readonly network: Pick<PeerNetwork, 'connectedMs'>;
+  readonly snapshots: Pick<SnapshotFiles, 'underWay'>;
   onFailure(error: unknown): void;
 }
 
@@ -17,6 +22,8 @@ export interface LogCompactionOptions {
   readonly snapshotEntries: number;
   /** Number of durable entries kept for followers that are slightly behind. */
   readonly catchUpEntries: number;
+  /** The log is also compacted once it exceeds this size. At most half of it is kept. */
+  readonly logBytesMax: number;
 }
 
 /** Commits applied changes to disk, one batch at a time, and compacts the log up to the durable index. */
@@ -47,11 +54,40 @@ export class StateCommitter {
       });
   }
 
+  /** The last entry to remove by the log's own limits; undefined while the log is within them. */
+  #lastSurplusEntry(): number | undefined {
+    const { log, machine } = this.#parts;
+    const { snapshotEntries, catchUpEntries, logBytesMax } = this.#options;
+    const start = log.mark().index;
+    const isTooLong = machine.durableIndex - start >= snapshotEntries + catchUpEntries;
+    if (!isTooLong && log.bytesAfter(start) <= logBytesMax) return undefined;
+    const last = Math.max(machine.durableIndex - catchUpEntries, log.indexBeforeLast(logBytesMax / 2));
+    return Math.min(last, machine.durableIndex);
+  }
+
+  /**
+   * The indexes after which followers will continue, unless that keeps too much of the log. A follower responds to nothing
+   * while it installs a snapshot, so its connection shows whether it is still there.
+   */
+  #followerPositions(): readonly Index[] {
+    const { log, machine, raft, network, snapshots } = this.#parts;
+    const start = log.mark().index;
+    const positions = snapshots.underWay > 0 ? [start] : [];
+    for (const [id, { state, match, next }] of raft.status().progress) {
+      if (network.connectedMs(id) === 0) continue;
+      const position = state === 'replicate' ? match : next - 1;
+      positions.push(index(Math.max(position, start)));
+    }
+    const bytesMax = heldLogBytesMax(this.#options.logBytesMax, machine.size);
+    return positions.filter((position) => log.bytesAfter(position) <= bytesMax);
+  }
+
   async #trimLog(): Promise<void> {
-    const { log, machine, logger, copiesUnderWay } = this.#parts;
-    const { snapshotEntries, catchUpEntries } = this.#options;
-    if (copiesUnderWay() || machine.durableIndex - log.mark().index < snapshotEntries + catchUpEntries) return;
-    const at = index(machine.durableIndex - catchUpEntries);
+    const { log, machine, logger } = this.#parts;
+    const surplus = this.#lastSurplusEntry();
+    if (surplus === undefined) return;
+    const at = index(Math.min(surplus, ...this.#followerPositions()));
+    if (at <= log.mark().index) return;
     const term = log.term(at);
     if (term === undefined) return;
     await log.compact({ index: at, term, membership: machine.membershipAt(at) }).catch((error: unknown) => {

@@ -7,12 +7,14 @@ const minOutageMs = 1000;
 
 /**
  * Measures the periods in which a member cannot renew leases: its event loop is blocked, or committed entries are
- * waiting for its disk.
+ * waiting for its disk or for their turn to be applied.
  */
 export class OutageDetector {
   readonly #intervalMs: number;
   #availableAt: number;
   #previous = { commitIndex: 0, appliedIndex: 0 };
+  /** The commit index at `#availableAt`. A renewal that arrived then waits until it is applied. */
+  #awaitedIndex = 0;
 
   /** @param intervalMs the longest regular time between calls of `check` */
   constructor(intervalMs: number, now: number) {
@@ -27,6 +29,8 @@ export class OutageDetector {
     if (previous.appliedIndex === progress.appliedIndex && previous.commitIndex > progress.appliedIndex)
       return 'ongoing';
     const outageMs = now - this.#availableAt - this.#intervalMs;
+    if (progress.appliedIndex < this.#awaitedIndex) return outageMs >= minOutageMs ? 'ongoing' : 0;
+    this.#awaitedIndex = progress.commitIndex;
     this.#availableAt = now;
     return outageMs >= minOutageMs ? outageMs : 0;
   }

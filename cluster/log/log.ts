@@ -138,6 +138,26 @@ export class Log implements LogView {
     return index === this.#mark.index ? this.#mark.term : this.#table.term(index);
   }
 
+  /** The space on disk of the entries after `index`, which must not be before the mark. */
+  bytesAfter(index: number): number {
+    if (index >= this.#table.last) return 0;
+    const first = this.#table.segment(index + 1).sequence;
+    const bytes = this.#segments.reduce((sum, { sequence, end }) => (sequence < first ? sum : sum + end), 0);
+    return bytes - this.#table.offset(index + 1);
+  }
+
+  /** The lowest index after which the entries take at most `bytes`. */
+  indexBeforeLast(bytes: number): Index {
+    let low: number = this.#mark.index;
+    let high: number = this.#table.last;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.bytesAfter(middle) <= bytes) high = middle;
+      else low = middle + 1;
+    }
+    return toIndex(low);
+  }
+
   /** The hard state set last, durable or not. */
   hardState(): HardState {
     return this.#hardState;

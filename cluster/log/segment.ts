@@ -5,6 +5,7 @@ import type { Disk, DiskFile } from '../disk.js';
 import { ClusterError } from '../errors.js';
 import { RecordBatch } from './batch.js';
 import { logDamagedError, runDiskOperation } from './failures.js';
+import { defaultSegmentBytes } from './limits.js';
 import { RecordReader } from './record-reader.js';
 import {
   decodeSegmentHeader,
@@ -195,7 +196,10 @@ export interface LogOptions {
 
 const segmentBytesMax = 1 << 30;
 
-export const preallocationOf = ({ segmentBytes = 64 << 20, chunkBytes = 256 << 10 }: LogOptions): Preallocation => {
+export const preallocationOf = ({
+  segmentBytes = defaultSegmentBytes,
+  chunkBytes = 256 << 10,
+}: LogOptions): Preallocation => {
   assert(segmentBytes <= segmentBytesMax, `segments of ${segmentBytes} bytes are too large`);
   return { segmentBytes, chunkBytes };
 };

@@ -4,10 +4,12 @@ import type { Disk } from '../disk.js';
 import type { DriverOptions } from '../driver/parts.js';
 import type { ConsensusLimits } from '../driver/raft-consensus.js';
 import type { ClusterError } from '../errors.js';
+import { defaultLogBytesMax } from '../log/limits.js';
 import type { Log } from '../log/log.js';
 import type { Logger } from '../logger.js';
 import type { Metrics } from '../metrics.js';
 import type { AccessDeclaration, Member } from '../operations/action.js';
+import { defaultWindowBytes } from '../peers/limits.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { Raft } from '../raft/raft.js';
 import type { CompactionPace } from './compactor.js';
@@ -39,6 +41,9 @@ export interface ReplicaOptions {
   readonly snapshotEntries: number;
   /** See DriverOptions. Default: 5000, as in etcd. */
   readonly catchUpEntries?: number;
+  /** Simulations lower these two, so that small entries reach them. */
+  readonly windowBytes?: number;
+  readonly logBytesMax?: number;
   readonly compaction?: CompactionPace;
   readonly disk: Disk;
   readonly network: PeerNetwork;
@@ -56,11 +61,15 @@ export interface ReplicaOptions {
   readonly onFailure: (error: ClusterError) => void;
 }
 
+/** A leader accepts this much from its own clients, and as much again from followers: a window from each of eight. */
+const uncommittedBytesMax = 8 * defaultWindowBytes;
+
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({
   electionMs,
   requestTimeoutMs: 5000 + 2 * electionMs,
   applyLagMax: 5000,
   waitingMax: 50_000,
+  waitingBytesMax: 2 * uncommittedBytesMax,
   sweepMs: 100,
 });
 
@@ -68,6 +77,8 @@ export const driverOptions = ({
   heartbeatMs,
   snapshotEntries,
   catchUpEntries = 5000,
+  windowBytes = defaultWindowBytes,
+  logBytesMax = defaultLogBytesMax,
   slowApplyMs = 100,
 }: ReplicaOptions): DriverOptions => ({
   tickMs: heartbeatMs,
@@ -76,12 +87,15 @@ export const driverOptions = ({
   pauseApplyBytes: 256 << 20,
   snapshotEntries,
   catchUpEntries,
-  inboxMax: 16_384,
+  logBytesMax,
+  windowBytes,
+  inboxMax: 65_536,
+  inboxBytesMax: 2 * uncommittedBytesMax,
   slowApplyMs,
 });
 
 export function createRaft(
-  { identity, random, heartbeatMs, electionMs }: ReplicaOptions,
+  { identity, random, heartbeatMs, electionMs, windowBytes = defaultWindowBytes }: ReplicaOptions,
   log: Log,
   state: MemberState,
 ): Raft {
@@ -94,8 +108,11 @@ export function createRaft(
     electionTicks: Math.max(2, Math.round(electionMs / heartbeatMs)),
     heartbeatTicks: 1,
     random,
-    appendBytesMax: 1 << 20,
+    appendBytesMax: windowBytes / 8,
     inFlightMax: 256,
+    inFlightBytesMax: windowBytes,
+    uncommittedBytesMax,
+    unappliedBytesMax: windowBytes,
   });
 }
 

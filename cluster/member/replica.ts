@@ -164,6 +164,7 @@ export class Replica {
         metrics,
         onSlowApply: createSlowApplyLogger(logger, metrics, options.slowApplyMs ?? 100),
         awaited: (id) => proposals.has(id),
+        awaitedBytes: () => proposals.bytes,
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
         abandon: (last) => proposals.abandon(last),
         onLeadership: (leadership) => this.#leadershipChanged(leadership),

@@ -27,6 +27,12 @@ export interface PeerLimits {
 
 const mebibyte = 1024 ** 2;
 
+/**
+ * The unacknowledged data that a member sends to a peer: a leader's entries, or a follower's proposals. The queues on
+ * their way are multiples of it, so that a sender waits before anything has to be dropped.
+ */
+export const defaultWindowBytes = 8 * mebibyte;
+
 export const defaultLimits: PeerLimits = {
   connectMs: 3000,
   answerMs: 5000,
@@ -34,7 +40,8 @@ export const defaultLimits: PeerLimits = {
   pingsMissedMax: 3,
   retryMinMs: 20,
   retryMaxMs: 1000,
-  queue: { messagesMax: 4096, bytesMax: 16 * mebibyte },
+  // A window of tiny entries takes almost twice its size, and the last message may exceed the window.
+  queue: { messagesMax: 65_536, bytesMax: 4 * defaultWindowBytes },
   queueDisconnected: { messagesMax: 64, bytesMax: mebibyte },
   streamBytesMax: mebibyte,
   batchBytes: mebibyte,
@@ -53,8 +60,8 @@ interface SendQueueLimits {
 const carriesEntries = (message: Message): boolean => message.kind === 'append' && message.entries.length > 0;
 
 /**
- * Messages waiting for one peer. When it is full, the oldest appends are dropped first, because raft repeats them; then
- * the oldest other messages.
+ * Messages waiting for one peer. The senders' windows keep it from filling while the connection works. When it is full,
+ * the oldest appends are dropped first, because raft repeats them; then the oldest other messages.
  */
 export class SendQueue {
   #messages: Message[] = [];

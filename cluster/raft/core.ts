@@ -21,8 +21,11 @@ export interface RaftOptions {
   readonly appendBytesMax: number;
   /** Limit for unacknowledged appends to one follower. */
   readonly inFlightMax: number;
+  /** Limit for the data in them; the last append may exceed it. Default: none. */
+  readonly inFlightBytesMax?: number;
   /**
    * Limit for the data that a leader accepts beyond the commit index; the first batch may exceed it. Default 64 MiB.
+   * Forwarded proposals are accepted up to twice that.
    */
   readonly uncommittedBytesMax?: number;
   /** Limit for committed data handed out and not yet applied; a single entry may exceed it. Default 8 MiB. */

@@ -10,6 +10,8 @@ import type { EntryKind, FollowerProgress, Message } from './types.js';
 const uncommittedBytesMaxDefault = 64 * 1024 * 1024;
 const noData = new Uint8Array();
 
+const bytesOf = (data: readonly Uint8Array[]): number => data.reduce((sum, { length }) => sum + length, 0);
+
 /**
  * Takes proposals and reads. Output is collected until `flush`, which runs when a Ready is taken, so that the
  * proposals, commit updates and reads of one turn share messages.
@@ -67,7 +69,7 @@ export class Leader implements RoleBehaviour {
   step(message: Message): void {
     switch (message.kind) {
       case 'propose':
-        this.propose(message.data);
+        this.#acceptForwarded(message.data);
         break;
       case 'propose-membership':
         this.proposeMembership(message.data);
@@ -89,8 +91,7 @@ export class Leader implements RoleBehaviour {
 
   propose(data: readonly Uint8Array[]): ProposeResult {
     if (this.#transfer.isUnderWay) return 'transferring';
-    let bytes = 0;
-    for (const one of data) bytes += one.length;
+    const bytes = bytesOf(data);
     const held = this.#uncommitted.bytes;
     if (held > 0 && held + bytes > this.#uncommittedBytesMax) return 'full';
     this.#append('command', data, bytes);
@@ -145,6 +146,12 @@ export class Leader implements RoleBehaviour {
   /** A leader must commit an entry of its own term before it knows the commit index (thesis 6.4). */
   get #mayStartReads(): boolean {
     return this.#reads.hasOpen && this.#core.log.term(this.#core.commit) === this.#core.term;
+  }
+
+  /** A follower would not learn of a refusal, so its proposals have room that the leader's own cannot take. */
+  #acceptForwarded(data: readonly Uint8Array[]): void {
+    if (this.#transfer.isUnderWay || this.#uncommitted.bytes >= 2 * this.#uncommittedBytesMax) return;
+    this.#append('command', data, bytesOf(data));
   }
 
   #append(kind: EntryKind, data: readonly Uint8Array[], bytes: number): void {

@@ -1,11 +1,14 @@
 import { type Index, index } from '../numbers.js';
 import type { FollowerProgress } from './types.js';
 
+/** Probes repeat the same entries, so they get only a small part of the window. */
+const probeShare = 1 / 16;
+
 /**
  * What the leader knows of one follower's log.
  *
  *     probe      finds the last common entry: one append at a time, the next after a reply or a heartbeat round
- *     replicate  sends appends without waiting for replies, up to the in-flight limit
+ *     replicate  sends appends without waiting for replies, up to the in-flight limits
  *     snapshot   the follower needs compacted entries; nothing is sent until the snapshot has arrived or failed
  *
  * probe → replicate on the first acknowledgement; replicate → probe on a refusal or a lost connection.
@@ -20,15 +23,19 @@ export class Progress {
   needsProbe = false;
   readonly #inFlight = new Inflights();
   readonly #inFlightMax: number;
+  readonly #inFlightBytesMax: number;
+  /** The data in unanswered probes. */
+  #probedBytes = 0;
   #match = index(0);
   #next: Index;
   #state: FollowerProgress['state'] = 'probe';
   #paused = false;
   #snapshotIndex = index(0);
 
-  constructor(next: Index, inFlightMax: number) {
+  constructor(next: Index, inFlightMax: number, inFlightBytesMax = Number.POSITIVE_INFINITY) {
     this.#next = next;
     this.#inFlightMax = inFlightMax;
+    this.#inFlightBytesMax = inFlightBytesMax;
   }
 
   get match(): Index {
@@ -49,7 +56,13 @@ export class Progress {
 
   get mayAppend(): boolean {
     if (this.#state === 'probe') return !this.#paused;
-    return this.#state === 'replicate' && this.#inFlight.count < this.#inFlightMax;
+    return this.#state === 'replicate' && (this.needsProbe || !this.isFull);
+  }
+
+  /** While the window is full, appends are empty. Their replies show whether earlier ones were lost. */
+  get isFull(): boolean {
+    if (this.#state === 'probe') return this.#probedBytes >= probeShare * this.#inFlightBytesMax;
+    return this.#inFlight.count >= this.#inFlightMax || this.#inFlight.bytes >= this.#inFlightBytesMax;
   }
 
   view(): FollowerProgress {
@@ -60,7 +73,7 @@ export class Progress {
   /** An append up to `last`, with `bytes` of data, was sent. */
   appended(last: Index, bytes: number): void {
     this.needsProbe = false;
-    if (this.#state === 'probe') this.#paused = true;
+    if (this.#state === 'probe') this.#probe(bytes);
     else if (last >= this.#next) this.#replicate(last, bytes);
   }
 
@@ -83,6 +96,7 @@ export class Progress {
     if (this.#state === 'snapshot' || this.#next - 1 !== refused) return false;
     this.#next = index(Math.max(Math.min(refused, hint + 1), this.#match + 1));
     this.#paused = false;
+    this.#probedBytes = 0;
     return true;
   }
 
@@ -92,7 +106,6 @@ export class Progress {
     this.#paused = false;
     if (this.#state !== 'replicate' || this.#match >= last) return;
     this.needsProbe = true;
-    if (this.#inFlight.count >= this.#inFlightMax) this.#inFlight.releaseFirst();
   }
 
   unreachable(): void {
@@ -113,6 +126,11 @@ export class Progress {
     this.#paused = true;
   }
 
+  #probe(bytes: number): void {
+    this.#paused = true;
+    this.#probedBytes += bytes;
+  }
+
   #replicate(last: Index, bytes: number): void {
     this.#next = index(last + 1);
     this.#inFlight.open(last, bytes);
@@ -129,6 +147,7 @@ export class Progress {
     this.#next = index(next);
     this.#paused = false;
     this.needsProbe = false;
+    this.#probedBytes = 0;
     this.#inFlight.clear();
   }
 }
@@ -159,11 +178,10 @@ export class Inflights {
 
   /** Releases all items that end at or before `upTo`. */
   release(upTo: Index): void {
-    while (this.count > 0 && (this.#last[this.#head] ?? index(0)) <= upTo) this.releaseFirst();
+    while (this.count > 0 && (this.#last[this.#head] ?? index(0)) <= upTo) this.#releaseFirst();
   }
 
-  releaseFirst(): void {
-    if (this.count === 0) return;
+  #releaseFirst(): void {
     this.#bytes -= this.#sizes[this.#head] ?? 0;
     this.#head += 1;
     if (this.#head * 2 >= this.#last.length) this.#compact();

@@ -101,7 +101,8 @@ export class Replication {
   }
 
   #start(next: Index): Progress {
-    const progress = new Progress(next, this.#core.options.inFlightMax);
+    const { inFlightMax, inFlightBytesMax } = this.#core.options;
+    const progress = new Progress(next, inFlightMax, inFlightBytesMax);
     // Gives a new follower one check interval before it counts as inactive.
     progress.recentlyActive = true;
     return progress;
@@ -131,7 +132,8 @@ export class Replication {
     const { log, options } = this.#core;
     const prevIndex = index(progress.next - 1);
     const prevTerm = log.term(prevIndex);
-    const entries = log.entries(progress.next, index(log.lastIndex() + 1), options.appendBytesMax);
+    const end = progress.isFull ? progress.next : index(log.lastIndex() + 1);
+    const entries = log.entries(progress.next, end, options.appendBytesMax);
     if (prevTerm === undefined || entries === undefined) this.#sendSnapshot(to, progress);
     else this.#sendEntries(to, progress, prevIndex, prevTerm, entries);
   }

@@ -32,6 +32,7 @@ export interface HostOptions {
   readonly syncMsMax: number;
   readonly snapshotEntries: number;
   readonly catchUpEntries: number;
+  readonly limits?: { readonly windowBytes?: number; readonly logBytesMax?: number };
   /** Its data has no id: once lost, that is not noticed. */
   readonly isForgetful?: boolean;
   /** What happens, in words. */
@@ -241,6 +242,7 @@ export class SimulatedHost {
       electionMs: 200,
       snapshotEntries: options.snapshotEntries,
       catchUpEntries: options.catchUpEntries,
+      ...options.limits,
       // Slow, so that entries and faults arrive while a compaction is unfinished.
       compaction: { changes: 50, pauseMs: 20 },
       disk,

@@ -21,10 +21,15 @@ const [first = fixed.first, last = first] = (process.env.SIMULATION_SEEDS ?? `${
   .map(Number);
 const isReplay = first === last;
 
-async function simulate(seed: number, changing = false, forgetful = false): Promise<SimulationResult> {
+async function simulate(
+  seed: number,
+  changing = false,
+  forgetful = false,
+  congested = false,
+): Promise<SimulationResult> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-simulation-'));
   try {
-    return await new Simulation(seed, folder, { changing, forgetful }).run();
+    return await new Simulation(seed, folder, { changing, forgetful, congested }).run();
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -77,6 +82,14 @@ test.serial('the same while members are added, promoted and removed, including t
   if (!isReplay)
     for (const [name, sum] of Object.entries(sums))
       t.true(sum >= Math.floor(changingSeeds.length / 4), `${name}: ${sum}`);
+});
+
+test.serial('the same with full windows, and members that are behind in applying', async (t) => {
+  for (const seed of process.env.SIMULATION_SEEDS === undefined ? seeds.slice(0, sized(6, 120)) : seeds) {
+    const { faults, trace } = await simulate(seed, seed % 2 === 0, false, true);
+    if (isReplay) t.log(trace.join('\n'));
+    t.deepEqual(faults, [], `seed ${seed}`);
+  }
 });
 
 test.serial('no acknowledged write is lost when every founding member has lost its disk in turn', async (t) => {

@@ -57,8 +57,11 @@ export class Simulation {
   readonly #lines: { readonly at: number; readonly owner: number; readonly text: string }[] = [];
   readonly #hashes: ReturnType<typeof createHash>[];
 
-  /** `changing`: members come and go. `forgetful`: a member that lost its data is taken for the one that it was. */
-  constructor(seed: number, folder: string, { changing = false, forgetful = false } = {}) {
+  /**
+   * `changing`: members come and go. `forgetful`: a member that lost its data is taken for the one that it was.
+   * `congested`: bandwidth is low, entries take time to apply, and a few of them fill a window or the log.
+   */
+  constructor(seed: number, folder: string, { changing = false, forgetful = false, congested = false } = {}) {
     const random = seededRandom(seed);
     const own = (): (() => number) => seededRandom(Math.floor(random() * 2 ** 32));
     const below = (limit: number): number => Math.floor(random() * limit);
@@ -87,11 +90,16 @@ export class Simulation {
         random: own(),
         syncMsMax,
         ...trim,
+        ...(congested && { limits: { windowBytes: 64 << below(5), logBytesMax: 1024 << below(3) } }),
         isForgetful: forgetful,
         note: (line) => this.#note(owner, line),
         onFailure: (error) => this.#fault(`${self.name} failed: ${error.stack}`),
       });
     this.#hosts = members.map((self, owner) => newHost(self, owner, false));
+    if (congested) {
+      this.#network.bytesPerMs = 200 << below(4);
+      for (const host of this.#hosts) host.applyMs = [0, 4, 12, 18][below(4)] ?? 0;
+    }
     const user = hasAccess ? 'root' : undefined;
     const asking = { schedule: this.#schedule, hosts: this.#hosts, history: this.#history, keys, user };
     const thinkMsMax = [20, 100][below(2)] ?? 20;

@@ -236,3 +236,13 @@ test('a first leader that has waited long for its peers does not warn of late he
   t.is(rig.driver.leadership.role, 'leader');
   t.deepEqual(rig.warnings, []);
 });
+
+test('proposals are refused at once while too many bytes are waiting', async (t) => {
+  const rig = await lonelyRig(t, { waitingBytesMax: 1000 });
+  for (let round = 0; round < 2; round++) {
+    const large = codeOf(propose(rig, 'v'.repeat(1000)));
+    const refused = codeOf(propose(rig));
+    await rig.pass(requestTimeoutMs + sweepMs);
+    t.deepEqual([await large, await refused], ['timeout', 'too-many-requests']);
+  }
+});

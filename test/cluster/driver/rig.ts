@@ -55,6 +55,7 @@ export const defaults: ConsensusLimits = {
   requestTimeoutMs: 1000,
   applyLagMax: 100,
   waitingMax: 100,
+  waitingBytesMax: 64 << 20,
   sweepMs: 50,
 };
 
@@ -132,6 +133,7 @@ export async function buildRig(
       metrics: new Metrics(),
       onSlowApply: () => {},
       awaited: (id) => proposals.has(id),
+      awaitedBytes: () => proposals.bytes,
       refuse: () => t.fail('nothing is refused here'),
       abandon: (last) => proposals.abandon(last),
       onLeadership: ({ leader }) => consensus.leaderIs(leader),
@@ -147,7 +149,10 @@ export async function buildRig(
       pauseApplyBytes: 4 << 20,
       snapshotEntries: 1000,
       catchUpEntries: 1000,
+      logBytesMax: 256 << 20,
+      windowBytes: 8 << 20,
       inboxMax: 100,
+      inboxBytesMax: 64 << 20,
       slowApplyMs: 100,
     },
   );

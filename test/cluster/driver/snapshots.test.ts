@@ -98,6 +98,7 @@ class Follower {
       appliedIndex: state.appliedIndex,
       durableIndex: state.durableIndex,
       pendingBytes: 0,
+      size: state.size,
       membership: state.membership,
       membershipAt: (index) => state.membershipAt(index),
       apply: (entry) => state.apply(entry),

@@ -205,3 +205,18 @@ test('a closed log refuses all calls', async (t) => {
     t.is(error.code, 'stopped');
   }
 });
+
+test('the log knows the space of its last entries across segments, also after a restart', async (t) => {
+  const disk = newDisk();
+  const written = await newLog(disk);
+  await written.append(entriesFrom(1, 31, 1, 1000));
+  await written.compact(markAt(5, 1));
+  await written.close();
+  for (const log of [written, await reopened(disk)]) {
+    t.is(log.bytesAfter(30), 0);
+    t.deepEqual(
+      [0, 1500, 11_500, 100_000].map((bytes) => Number(log.indexBeforeLast(bytes))),
+      [30, 29, 20, 5],
+    );
+  }
+});

@@ -26,6 +26,7 @@ export class Chaos {
       electionTicks: 5,
       appendBytesMax: 20,
       inFlightMax: 3,
+      ...(seed % 2 === 0 && { inFlightBytesMax: 16 }),
       unappliedBytesMax: 30,
       learners: 1,
       strangers,

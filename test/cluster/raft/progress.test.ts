@@ -48,3 +48,12 @@ test('a snapshot is complete when the follower has reached the remaining log, wh
   progress.accepted(index(50), index(51));
   t.deepEqual(at(progress), ['replicate', 50, 51]);
 });
+
+test('a large probe is repeated without its entries', (t) => {
+  const progress = new Progress(index(10), 4, 800);
+  progress.appended(index(12), 100);
+  progress.answeredHeartbeat(index(12));
+  t.like(progress, { mayAppend: true, isFull: true });
+  progress.rejected(index(9), index(5));
+  t.false(progress.isFull);
+});

@@ -339,3 +339,29 @@ test('a membership change reaches the leader from any member, and keeps its kind
     ['~8', '~7'],
   );
 });
+
+test('heartbeat replies do not widen a window that is full of bytes, and lost appends are still repeated', (t) => {
+  const cluster = new SimulatedCluster(2, { appendBytesMax: 4, inFlightMax: 100, inFlightBytesMax: 8 });
+  cluster.elect(1);
+  const leader = cluster.member(1);
+  const sent = () => appendsTo(cluster, two).map(({ entries }) => entries.length);
+  leader.raft.propose(['1234', '1234', '1234', '1234'].map(bytes));
+  leader.settle();
+  t.deepEqual(sent(), [1, 1]);
+  cluster.packets = [];
+  leader.raft.step({ kind: 'heartbeat-reply', from: two, to: one, term: term(1), context: 0 });
+  leader.settle();
+  t.deepEqual(sent(), [0]);
+  cluster.stabilize();
+  t.is(cluster.member(2).state.length, 5);
+});
+
+test('a leader that refuses its own proposals still has limited room for forwarded ones', (t) => {
+  const cluster = new SimulatedCluster(3, { uncommittedBytesMax: 4 });
+  cluster.elect(1);
+  const { raft } = cluster.member(1);
+  const data = [bytes('1234')];
+  t.deepEqual([raft.propose(data), raft.propose(data)], ['accepted', 'full']);
+  for (const from of [two, three]) raft.step({ kind: 'propose', from, to: one, term: term(0), data });
+  t.is(Number(raft.status().lastIndex), 3);
+});

@@ -18,6 +18,7 @@ export interface SimulatedOptions {
   readonly random: () => number;
   readonly appendBytesMax: number;
   readonly inFlightMax: number;
+  readonly inFlightBytesMax?: number;
   readonly uncommittedBytesMax?: number;
   readonly unappliedBytesMax?: number;
   /** What was applied survives a crash only up to the last `saveState`. */

@@ -104,7 +104,7 @@ export const consensusCases: readonly LimitCase[] = [
     },
   },
   {
-    subject: 'committed entries that are not applied yet',
+    subject: 'committed entries that wait for the disk',
     limit: 5000,
     members: 3,
     cross: (scene, calls) => spread(scene, { calls, perConnection: 1000 }, (client) => client.put('k')),
@@ -119,7 +119,7 @@ export const consensusCases: readonly LimitCase[] = [
     tolerated: /unfinished requests/,
   },
   {
-    subject: 'messages queued for one peer',
+    subject: 'unacknowledged appends to one follower',
     variant: 'entries for a suspended follower',
     limit: 4096,
     members: 3,
@@ -127,20 +127,28 @@ export const consensusCases: readonly LimitCase[] = [
     cross: (scene, count) => outrunFollower(scene, () => inBatches(count, 64, () => scene.client.put('k'))),
   },
   {
-    subject: 'messages queued for one peer',
+    subject: 'unacknowledged appends to one follower',
     variant: 'bytes for a suspended follower',
     limit: 16,
     members: 3,
     cross: (scene, count) => outrunFollower(scene, () => inBatches(count, 2, () => scene.client.put('k', mebibyte))),
   },
   {
-    subject: 'messages queued for one peer',
-    variant: 'bytes from a follower',
+    subject: 'writes that a follower has forwarded',
     limit: 16,
     members: 3,
     cross: (scene, calls) =>
       spread(scene, { calls, perConnection: 4, member: scene.followers[0] }, (client) => client.put('k', mebibyte)),
-    tolerated: /request timed out|unfinished requests/,
+    tolerated: /too many requests|unfinished requests/,
+  },
+  {
+    subject: 'size of pending writes',
+    limit: 128,
+    factors: [2],
+    ...patientCluster,
+    cross: (scene, calls) =>
+      spread(scene, { calls, perConnection: 32, member: scene.followers[0] }, (client) => client.put('k', mebibyte)),
+    tolerated: /too many requests|unfinished requests/,
   },
   {
     subject: 'unanswered requests to a peer',

@@ -1,0 +1,52 @@
+import { bytesOfMessage } from '../peers/codec.js';
+import type { Message } from '../raft/types.js';
+
+export interface InboxLimits {
+  /** For the messages that add entries, and for the others. */
+  readonly inboxMax: number;
+  /** For the messages that add entries. The last one may exceed it. */
+  readonly inboxBytesMax: number;
+}
+
+/** Includes `commit`, which is useless before its append. */
+const addsEntries = ({ kind }: Message): boolean => kind === 'append' || kind === 'commit' || kind === 'propose';
+
+/**
+ * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Those up to version 0.5.0
+ * can, and then their messages are dropped as if the network had lost them.
+ */
+export class Inbox {
+  readonly #limits: InboxLimits;
+  #arrived: Message[] = [];
+  #deferred: Message[] = [];
+  #bytes = 0;
+
+  constructor(limits: InboxLimits) {
+    this.#limits = limits;
+  }
+
+  add(message: Message): void {
+    const { inboxMax, inboxBytesMax } = this.#limits;
+    if (this.#arrived.length >= inboxMax) return;
+    if (addsEntries(message)) {
+      if (this.#bytes >= inboxBytesMax || this.#deferred.length >= inboxMax) return;
+      this.#bytes += bytesOfMessage(message);
+    }
+    this.#arrived.push(message);
+  }
+
+  takeAll(): readonly Message[] {
+    const messages = this.#deferred.length === 0 ? this.#arrived : this.#deferred.splice(0).concat(this.#arrived);
+    this.#arrived = [];
+    this.#bytes = 0;
+    return messages;
+  }
+
+  /** Takes heartbeats, votes, reads and replies. Messages that add entries stay, in their order. */
+  takeWithoutEntries(): readonly Message[] {
+    const taken: Message[] = [];
+    for (const message of this.#arrived) (addsEntries(message) ? this.#deferred : taken).push(message);
+    this.#arrived = [];
+    return taken;
+  }
+}

@@ -1,0 +1,25 @@
+import test from 'ava';
+import { Inbox } from '../../../cluster/driver/inbox.js';
+import { term } from '../../../cluster/numbers.js';
+import type { Message } from '../../../cluster/raft/types.js';
+import { heartbeat, peer, self } from './rig.js';
+
+const proposal = (n: number): Message => ({
+  kind: 'propose',
+  from: peer,
+  to: self,
+  term: term(0),
+  data: [Buffer.alloc(100, n)],
+});
+
+test('deferred entries keep their order and their limit, while heartbeats pass', (t) => {
+  const inbox = new Inbox({ inboxMax: 10, inboxBytesMax: 200 });
+  for (const n of [1, 2, 3]) {
+    inbox.add(proposal(n));
+    inbox.add(heartbeat);
+    t.deepEqual(inbox.takeWithoutEntries(), [heartbeat]);
+  }
+  t.deepEqual(inbox.takeAll(), [proposal(1), proposal(2)]);
+  inbox.add(proposal(4));
+  t.deepEqual(inbox.takeAll(), [proposal(4)]);
+});
