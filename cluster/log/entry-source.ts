@@ -23,13 +23,14 @@ export function readEntries(table: EntryTable, cache: EntryCache, from: number, 
 /** Reads until the next entry is in another segment or in the cache. Returns the last index read. */
 function readRun(table: EntryTable, cache: EntryCache, from: number, to: number, entries: Entry[]): number {
   const segment = table.segment(from);
+  // Includes the other records between the entries. A window without them would end early, and be read twice.
+  const bytesThrough = (last: number): number =>
+    table.offset(last) + entryRecordBytes(table.length(last)) - table.offset(from);
   let end = from + 1;
-  let bytes = entryRecordBytes(table.length(from));
-  for (; end < to && bytes < windowBytesMax; end += 1) {
-    if (table.segment(end) !== segment || cache.get(end) !== undefined) break;
-    bytes += entryRecordBytes(table.length(end));
+  for (; end < to; end += 1) {
+    if (table.segment(end) !== segment || cache.get(end) !== undefined || bytesThrough(end) > windowBytesMax) break;
   }
-  const reader = new RecordReader(segment.file, segment.salt, bytes);
+  const reader = new RecordReader(segment.file, segment.salt, bytesThrough(end - 1));
   for (let index = from; index < end; index += 1) {
     const offset = table.offset(index);
     const record = reader.at(offset);

@@ -220,3 +220,12 @@ test('the log knows the space of its last entries across segments, also after a 
     );
   }
 });
+
+test('entries with hard states between them are read from the disk once', async (t) => {
+  const disk = newDisk();
+  const log = await newLog(disk, { cacheBytes: 0 });
+  for (const entry of entriesFrom(1, 21, 1, 1000)) await log.append([entry], stateAt(1, 0n, entry.index));
+  const before = disk.bytesRead;
+  t.is(contents(log).length, 20);
+  t.is(Math.round((disk.bytesRead - before) / 20_000), 1);
+});
