@@ -27,6 +27,9 @@ import { measurePeople } from './people.js';
 import { memoryMegabytes, say } from './processes.js';
 import { conditions, writeTables } from './readme.js';
 import { measureReconnecting } from './reconnecting.js';
+import { measureReturning } from './returning.js';
+import { measureRewriting } from './rewriting.js';
+import { measureSaturated } from './saturated.js';
 import { measure, type Section, sectionOf } from './section.js';
 import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
@@ -37,13 +40,13 @@ const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
-    /** For `serving`, `sustained` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
+    /** For `serving`, `sustained`, `returning` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
     starts: { type: 'string', default: '5' },
     keys: { type: 'string', default: '1000000' },
-    /** The amount of data in the sections `lists`, `joining` and `kubernetes`. */
+    /** The amount of data in the sections `lists`, `joining`, `returning`, `rewriting` and `kubernetes`. */
     megabytes: { type: 'string', default: '500' },
     /** For the sections `sustained` (default 5) and `kubernetes` (default 20). */
     minutes: { type: 'string' },
@@ -146,6 +149,9 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
   cliffs: ['One run', () => measureCliffs(beginFresh, dimensions.filter(isChosen))],
   joining: ['One run', async () => measureJoining(await beginFresh(), Number(options.megabytes))],
+  returning: ['One run', () => measureReturning(beginFresh, isChosen, Number(options.megabytes))],
+  rewriting: ['One run', async () => measureRewriting(await beginFresh(), Number(options.megabytes))],
+  saturated: [`Medians of ${rounds} rounds, each on fresh clusters`, () => measureSaturated(beginFresh, rounds)],
   deletes: ['One run', async () => measureDeletes(await beginFresh())],
   kubernetes: [
     'One run',
