@@ -205,3 +205,27 @@ test('a closed log refuses all calls', async (t) => {
     t.is(error.code, 'stopped');
   }
 });
+
+test('the log knows the space of its last entries across segments, also after a restart', async (t) => {
+  const disk = newDisk();
+  const written = await newLog(disk);
+  await written.append(entriesFrom(1, 31, 1, 1000));
+  await written.compact(markAt(5, 1));
+  await written.close();
+  for (const log of [written, await reopened(disk)]) {
+    t.is(log.bytesAfter(30), 0);
+    t.deepEqual(
+      [0, 1500, 11_500, 100_000].map((bytes) => Number(log.indexBeforeLast(bytes))),
+      [30, 29, 20, 5],
+    );
+  }
+});
+
+test('entries with hard states between them are read from the disk once', async (t) => {
+  const disk = newDisk();
+  const log = await newLog(disk, { cacheBytes: 0 });
+  for (const entry of entriesFrom(1, 21, 1, 1000)) await log.append([entry], stateAt(1, 0n, entry.index));
+  const before = disk.bytesRead;
+  t.is(contents(log).length, 20);
+  t.is(Math.round((disk.bytesRead - before) / 20_000), 1);
+});
