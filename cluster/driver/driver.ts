@@ -152,6 +152,8 @@ export class Driver {
   /** Stops taking input, waits for pending writes, and makes the state durable unless the disk has failed. */
   async stop(): Promise<void> {
     this.#halt();
+    // A snapshot of a stopped member's data does not read its log.
+    if (!this.#failed) this.#slices.finish();
     await this.#lastWrite;
     await this.#commits.idle();
     if (!this.#failed) await this.#parts.machine.commit();

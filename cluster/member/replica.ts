@@ -309,9 +309,11 @@ export class Replica {
   }
 
   async close(): Promise<void> {
+    // First, because the last entries that it applies may start timers of the other parts.
+    const stopping = this.#driver.stop();
     this.#halt(new ClusterError('stopped', 'this member is stopping'));
     try {
-      await this.#driver.stop();
+      await stopping;
     } finally {
       await this.#log.close();
       await this.state.close();

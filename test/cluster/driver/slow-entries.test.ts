@@ -37,3 +37,20 @@ test('a leader that never finishes a slow entry is replaced', async (t) => {
   await cluster.pass(35_000);
   t.true(cluster.followers.some(({ replica }) => replica.leadership.role === 'leader'));
 });
+
+test('a member that is stopped between two slices still applies the entries that it has taken', async (t) => {
+  const cluster = await startReplicas(t, 1);
+  const { replica, clock } = cluster.leader;
+  const apply = replica.state.apply.bind(replica.state);
+  const before = replica.state.appliedIndex;
+  let stopped: Promise<void> | undefined;
+  replica.state.apply = (entry) => {
+    apply(entry);
+    clock.block(50);
+    stopped ??= Promise.resolve().then(() => replica.close());
+  };
+  for (const key of ['a', 'b', 'c']) void codeOf(replica.consensus.propose(put(key, 'v'), undefined));
+  await cluster.pass(1000);
+  await stopped;
+  t.is(replica.state.durableIndex - before, 3);
+});
