@@ -198,6 +198,11 @@ const warns = test.macro<[string, string, RegExp, Setup?]>({
 });
 
 test(warns, 'nothing on a plain server', '', /^$/);
+test(warns, 'too little space for the default quota', 'free 6291456\n', /^6\.0 GB .* a full store needs 6\.5 GB/);
+test(warns, 'too little space for a larger quota', '', /needs 24\.5 GB/, {
+  member: { settings: { 'quota-backend-bytes': 8 * 1024 ** 3 } },
+});
+test(warns, 'no lack of space where data takes some', `free 6291456\ndata log\n${installed}`, /^$/);
 test(warns, 'a slow disk', 'sync 23400\n', /^its disk takes 23\.4 ms/);
 test(warns, 'an etcd without keys', 'other-store empty\n', /without keys: it will be stopped/);
 test(warns, 'a stopped etcd', 'other-store stopped\n', /does not get its keys/);
