@@ -61,7 +61,9 @@ probe_host() {
   ldconfig -p 2>/dev/null | awk '/=>/ {print "library", $1}'
   address_facts
   other_ports | sed 's/^/other-port /'
-  [ "$run" != systemd ] || other_store | sed 's/^/other-store /'
+  [ "$run" = systemd ] || return 0
+  other_store | sed 's/^/other-store /'
+  systemctl list-units --type=service --state=running --plain --no-legend 2>/dev/null | awk '{print "running-unit", $1}'
 }
 
 # Tries a TCP connection to host $1, port $2. Without bash the result is unknown.

@@ -43,7 +43,7 @@ await() {
 }
 
 give_up() {
-  host log 10 >&2
+  host log 10 | grep . >&2 || echo "the log of $member is empty. If a pod does not start, the kubelet's log says why: journalctl -u kubelet" >&2
   if has "upgrade unconfirmed"; then
     host roll_back
     echo "error: the member failed with the new release, and was restarted with its previous one" >&2

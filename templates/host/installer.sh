@@ -215,8 +215,9 @@ check_address
 check_requirements
 # A member that joins can't begin an empty store.
 if [ "$(value joins)" != true ] && has "started before" && ! has "data .*"; then
+  if [ "$(value host | wc -l)" -eq 1 ]; then remedy="quorate snapshot restore FILE"; else remedy="quorate member replace $member, or restore a snapshot"; fi
   refuse "the data of $member is gone: $data is empty" \
-    "mount its disk. If the data is lost: quorate member replace $member, or restore a snapshot; for an empty cluster: sh $0 --uninstall"
+    "mount its disk. If the data is lost: $remedy; for an empty cluster: sh $0 --uninstall"
 fi
 
 # With another CA, it can't be healthy before most other members have that one too.

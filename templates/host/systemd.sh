@@ -247,7 +247,7 @@ launch() {
   if [ "$1" = start ] && [ "$(main_pid)" != 0 ]; then return 0; fi
   earlier_start=$(property ExecMainStartTimestampMonotonic "$unit")
   systemctl --no-block "$1" "$unit"
-  await_process || { log 10 >&2; fail "$unit.service did not start"; }
+  await_process || fail "$unit.service did not start; journalctl -u $unit shows why"
 }
 
 await_process() {

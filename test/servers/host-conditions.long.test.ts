@@ -29,6 +29,12 @@ const refusals: readonly Refusal[] = [
   ['a read-only /opt', 'mount -t tmpfs -o ro disk /opt', /\/opt\/etcd is on a read-only/, 'umount /opt'],
   ['a link as its data folder', 'ln -s /srv /var/lib/etcd', /symbolic link to \/srv/, 'rm /var/lib/etcd'],
   ['data of unknown origin', 'mkdir -p /var/lib/etcd/member', /data of another installation/, 'rm -r /var/lib/etcd'],
+  [
+    'a unit that it would stop',
+    'systemd-run --unit rival sleep 600',
+    /rival\.service runs there/,
+    'systemctl stop rival',
+  ],
   ['another program on the client port', startEtcd('other'), /port 2379 is in use by another program/],
   [
     'another etcd that responds at the health port',
@@ -61,7 +67,10 @@ const siteOf = shared(async (t) => {
   const network = withCommandHost(t, await bootServers(t, 1));
   const [host] = network.servers;
   for (const program of ['etcd', 'etcdctl']) await copyFile(`/usr/bin/${program}`, join(host.disk, 'root', program));
-  const admin = await folderWithPlan(t, network, { engine: 'etcd' });
+  const admin = await folderWithPlan(t, network, {
+    engine: 'etcd',
+    ports: ', systemd: { Unit: { Conflicts: rival.service } }',
+  });
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
   return { host, admin, network };
 });

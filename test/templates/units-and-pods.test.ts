@@ -530,6 +530,8 @@ const refusals: readonly (readonly [cluster: object, expected: RegExp])[] = [
   [service({ 'Nice=1\n[Install]': 1 }), /unknown directive/],
   [service({ MemoryMaz: '4G' }), /MemoryMaz: unknown directive; did you mean MemoryMax/],
   [service({ MemoryMax: '4Gi' }), /MemoryMax: .*not a size/],
+  [service({ MemoryMax: 4 }), /MemoryMax: 4 has no unit/],
+  [{ settings: { 'initial-cluster-token': 'a' } }, /the token is cluster.name/],
   [service({ Restart: 'allways' }), /Restart: .*one of always/],
   [service({ Type: 'forking' }), /Type: .*one of exec/],
   [service({ After: 'a.target' }), /After: .*it belongs in Unit/],

@@ -18,7 +18,8 @@ export const newEtcdImage = etcdImage(defaultEtcdVersion);
 /** For clusters whose version is neither in the plan nor recorded. Changing it would upgrade them unasked. */
 export const unrecordedEtcdVersion = '3.5.33';
 
-export const installHint = 'add --etcd VERSION to download and install it, or --etcd FILE with an official archive';
+export const installHint =
+  'add --etcd VERSION to the deploy command to download it, or --etcd FILE with an official archive';
 
 /** etcd 3.3 and earlier accept any certificate of the CA as a member's. */
 export const checkVersion = (version: string): readonly Finding[] =>

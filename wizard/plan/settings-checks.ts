@@ -23,6 +23,7 @@ export const settingsChecks: readonly PlanCheck[] = [
 /** Flags that Quorate sets, or that would undo what it guarantees, with what to use instead. */
 const managedFlags: readonly (readonly [pattern: RegExp, hint: string])[] = [
   [/^data-dir$/, 'use dataDir'],
+  [/^initial-cluster-token$/, 'the token is cluster.name'],
   [/^wal-dir$/, noWalFolderHint],
   [/^listen-metrics-urls$/, 'it needs run: systemd or static-pod; a StatefulSet serves metrics on the port "metrics"'],
   [/^(listen|initial-advertise)-peer-urls$/, "use the members' peerHost and peerPort"],

@@ -41,6 +41,12 @@ const eachWord =
   (value) =>
     value.split(/\s+/).map(rule).find(Boolean);
 
+const sizeHint = 'examples: 512M, 4G, 80%';
+const size = patternRule(/^(infinity|\d+(\.\d+)? ?[BKMGTPE%]?)$/, 'is not a size for systemd', sizeHint);
+
+const memoryLimit: Rule = (value) =>
+  /^\d{1,6}$/.test(value) ? { what: `${value} has no unit, and so means bytes`, hint: sizeHint } : size(value);
+
 const weight = between(1, 10_000);
 
 export const valueRules: readonly (readonly [names: RegExp, rule: Rule])[] = [
@@ -62,10 +68,8 @@ export const valueRules: readonly (readonly [names: RegExp, rule: Rule])[] = [
   [/^(Startup)?IOWeight$/, weight],
   [/^(Startup)?CPUWeight$/, (value) => (value === 'idle' ? undefined : weight(value))],
   [/^CPUQuota$/, patternRule(/^\d+(\.\d\d?)?%$/, 'is not a percentage', 'two processors are 200%')],
-  [
-    /^Memory(Min|Low|High|Max|SwapMax|Limit)$/,
-    patternRule(/^(infinity|\d+(\.\d+)? ?[BKMGTPE%]?)$/, 'is not a size for systemd', 'examples: 512M, 4G, 80%'),
-  ],
+  [/^Memory(Min|Low|SwapMax)$/, size],
+  [/^Memory(High|Max|Limit)$/, memoryLimit],
   [
     /^Limit(NOFILE|NPROC)$/,
     patternRule(/^(\d+|infinity)(:(\d+|infinity))?$/, 'is not a limit', 'examples: 65536, 1024:65536, infinity'),

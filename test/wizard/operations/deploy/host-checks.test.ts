@@ -175,6 +175,16 @@ test(passes, 'an IPv6 address in another spelling', 'address fd00::1\n', { membe
 test(passes, 'its own data, with quoted settings', `data log\n${installed.replace(/=(.*)/g, '="$1"')}`);
 test(refuses, 'data of another member', `data log\n${installed.replace('m1', 'm10')}`, /data of member m10 of/);
 
+const withConflicts: Setup = { member: { systemd: { Unit: { Conflicts: 'quorate.service etcd.service' } } } };
+test(
+  refuses,
+  'a conflicting unit that runs',
+  'running-unit etcd.service\n',
+  /Conflicts in the plan would stop it/,
+  withConflicts,
+);
+test(passes, 'its own unit among the conflicts', 'running-unit quorate.service\n', withConflicts);
+
 const stoppedElsewhere = `started before\n${installed}setting ETCD_DATA_DIR=/srv/old\n`;
 test(refuses, 'a stopped member whose data was not moved', stoppedElsewhere, /its data is in \/srv\/old,/);
 test(passes, 'a stopped member whose data was moved', `data log\n${stoppedElsewhere}`);

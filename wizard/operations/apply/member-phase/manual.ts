@@ -80,7 +80,8 @@ function listUnverified({ plan, engine }: Workspace, { name }: Member, running: 
   const about = { subject: name, member: name };
   const reports = `${engine.reportsSettings ? 'these members report only their' : 'etcd reports only its'} quota`;
   const settings: Verification = { claim: 'settings-in-effect', ...about, ...unverified(reports) };
-  const needsSsh = 'that needs SSH. Running an installer again checks and repairs it';
+  const needsSsh =
+    'that needs SSH, as does comparing units and pods with the plan. An installer checks and repairs both';
   const boot: Verification = { claim: 'starts-at-boot', ...about, ...unverified(needsSsh) };
   return [...(running.isComplete ? [] : [settings]), ...(plan.cluster.run === 'statefulset' ? [] : [boot])];
 }
