@@ -32,7 +32,7 @@ export async function checkNameIsFree(
   if (revocations.users.some((each) => each.name === name && each.nameState === 'held'))
     throw nameTakenError(
       name,
-      `the name ${name} can't be used again: a member may accept a certificate of the removed user. Once all reject it, quorate apply --live frees the name`,
+      `the name ${name} can't be used again: a member may accept a certificate of the removed user. Once all reject it, quorate apply --live on the machine with DIR frees the name`,
     );
   const looks = confusableSkeleton(name);
   // A member's certificate would sign in as this user.
