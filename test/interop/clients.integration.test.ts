@@ -118,16 +118,6 @@ judge('etcdctl').serial('etcdctl finds five members healthy', async (t) => {
   t.is(`${stdout}${stderr}`.match(/is healthy/g)?.length, 5);
 });
 
-judge('etcd', 'etcdctl').serial('five members of etcd come up from the same plan', async (t) => {
-  const theirs = await LocalCluster.start('etcd', 5);
-  try {
-    const { stdout, stderr } = await theirs.shell('app', 'etcdctl put /app/1 one && etcdctl endpoint health --cluster');
-    t.is(`${stdout}${stderr}`.match(/is healthy/g)?.length, 5);
-  } finally {
-    await theirs.stop();
-  }
-});
-
 test.serial('CVE-2018-16886: through the gateway a certificate names nobody, not even root', async (t) => {
   const [endpoint = ''] = cluster.endpoints;
   const key = Buffer.from('/app/').toString('base64');

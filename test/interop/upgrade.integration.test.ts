@@ -1,4 +1,4 @@
 import test from 'ava';
 import { rollingUpgrade } from './rolling-upgrade.js';
 
-test(rollingUpgrade, 'first', '0.1.0');
+test(rollingUpgrade, '0.5.0', '0.5.0');

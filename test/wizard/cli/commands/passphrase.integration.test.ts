@@ -45,7 +45,7 @@ test('with a passphrase in the environment the key is encrypted under it, and it
   const refused = await runHere(['apply', '--dir', dir]);
   t.is(refused.code, 1);
   t.regex(refused.stderr, /ca\.key is encrypted, and there is no passphrase\nhint: .*--ca-passphrase-fd N/);
-  const wrong = await quorate(['apply', '--dir', dir], '', variable('another horse'));
+  const wrong = await runHere(['apply', '--dir', dir], 0, variable('another horse'));
   t.is(wrong.code, 1);
   t.regex(wrong.stderr, /incorrect passphrase for/);
   t.false(wrong.stderr.includes('another horse'));
@@ -72,9 +72,9 @@ shell.test('cert passphrase sets, changes and removes it, by file descriptors', 
   const pane = `${line} --ca-passphrase-fd 3 --new-passphrase-fd 4 3<'${one}' 4<'${two}'`;
   const { execFileSync } = await import('node:child_process');
   execFileSync('bash', ['-c', pane], { stdio: 'pipe' });
-  const old = await quorate(['cert', 'passphrase', '--dir', dir, '--remove'], '', variable('first words'));
+  const old = await runHere(['cert', 'passphrase', '--dir', dir, '--remove'], 0, variable('first words'));
   t.regex(old.stderr, /incorrect passphrase for/);
-  const removed = await quorate(['cert', 'passphrase', '--dir', dir, '--remove'], '', variable('second words'));
+  const removed = await runHere(['cert', 'passphrase', '--dir', dir, '--remove'], 0, variable('second words'));
   t.is(removed.code, 0);
   t.regex(removed.stderr, /is not encrypted any more/);
   t.true(keyOf(dir).startsWith('-----BEGIN PRIVATE KEY'));
@@ -90,7 +90,7 @@ test('two changes at once leave the key under one of the two passphrases', async
   // The one that comes later finds the other at work, or a key that its passphrase does not open.
   t.deepEqual(codes.toSorted(), [0, 1]);
   const winner = words[codes.indexOf(0)] ?? '';
-  const issued = await quorate(['cert', 'issue', 'client', 'ci', '--dir', dir], '', variable(winner));
+  const issued = await runHere(['cert', 'issue', 'client', 'ci', '--dir', dir], 0, variable(winner));
   t.is(issued.code, 0, issued.stderr);
 });
 
