@@ -4,9 +4,9 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { execute } from '../support/programs.js';
 import { releasedMain } from '../support/released.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { eventually, nodeAddress, startKubelet } from './node.js';
 import { type Admin, adminAt, adminIn, programOf, withCommandHost } from './quorate.js';
@@ -34,7 +34,7 @@ async function bootHost(t: ExecutionContext, engine: EngineName, run = 'systemd'
   return { network, host, admin, install };
 }
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('included')) {
   const unit = serviceName({ engine });
   const data = `/var/lib/${unit}`;
 

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { nodeAddress, startKubelet } from './node.js';
 import { adminAt, adminIn, programOf } from './quorate.js';
@@ -74,7 +74,7 @@ async function bootSite(t: ExecutionContext) {
 const invocationOf = (host: Server, unit: string): Promise<string> =>
   host.run(`systemctl show -P InvocationID ${unit}`);
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('etcd')) {
   onServers.serial(`${engine}: the generated README alone installs, changes and repairs a cluster`, async (t) => {
     const { network, hosts, spare, laptop, quorate } = await bootSite(t);
     const [h1, h2, h3] = hosts;

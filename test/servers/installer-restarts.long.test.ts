@@ -2,8 +2,8 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { execute } from '../support/programs.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { eventually } from './node.js';
 import { programOf, withCommandHost } from './quorate.js';
@@ -34,7 +34,7 @@ async function installCluster(t: ExecutionContext, engine: EngineName) {
   return { admin, hosts: network.servers, writeInstallers, untilWritable };
 }
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServers.serial(`an installer keeps the quorum, and rolls back settings that do not start: ${engine}`, async (t) => {
     const { admin, hosts, writeInstallers, untilWritable } = await installCluster(t, engine);
     const [h1, h2, h3, h4] = hosts;

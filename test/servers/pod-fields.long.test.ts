@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { quoteShell } from '#templates';
-import { engineNames } from '../../wizard/plan/values.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { enginesOr } from '../support/size.js';
 import { nodeAddress, startKubelets } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
@@ -24,7 +24,7 @@ const containers = 'ctr --namespace k8s.io containers';
 const describe = (kind: string): string =>
   `${containers} info $(${containers} ls -q 'labels."io.cri-containerd.kind"==${kind}' | head -n 1)`;
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
     `the README alone forms three static pods with the plan's fields, and an invited user connects: ${engine}`,
     async (t) => {
