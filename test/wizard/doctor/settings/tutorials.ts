@@ -67,7 +67,9 @@ async function works(folder: string, etcd: string, etcdctl: string): Promise<boo
   try {
     if (!(await Promise.race([exited, serving]))) return false;
     const { failed, stderr } = await shell(`cd ${folder}; ${etcdctl} --debug`);
-    if (failed && !showsNoAccess(stderr)) throw new Error(`the write is neither allowed nor refused: ${stderr}`);
+    const hasBadFiles = /^Error: (open |KeyFile |tls: )/m.test(stderr);
+    if (failed && !hasBadFiles && !showsNoAccess(stderr))
+      throw new Error(`the write is neither allowed nor refused: ${stderr}`);
     return !failed;
   } finally {
     child.kill('SIGKILL');
