@@ -33,11 +33,19 @@ export async function readSecretFromFd(
 ): Promise<string | undefined> {
   if (text === undefined) return undefined;
   const hint = `give the number of an open file descriptor, for example: ${flag} 3 3< ${what}.txt`;
+  if (!/^\d{1,6}$/.test(text)) throw usageError(`${flag} ${text}: not a number`, hint);
+  return readSecretLine(Number(text), `${flag} ${text}`, what, hint);
+}
+
+/** Like `readSecretFromFd`. */
+export const readSecretFromStdin = (flag: string, what: string, hint: string): Promise<string> =>
+  readSecretLine(0, flag, what, hint);
+
+async function readSecretLine(fd: number, option: string, what: string, hint: string): Promise<string> {
   const refuse = (why: string, cause?: unknown, next = hint): never => {
-    throw new WizardError('usage', `${flag} ${text}: ${why}`, { hint: next, cause });
+    throw new WizardError('usage', `${option}: ${why}`, { hint: next, cause });
   };
-  if (!/^\d{1,6}$/.test(text)) return refuse('not a number');
-  const line = await firstLine(Number(text)).catch((cause: Error) => refuse(cause.message, cause));
+  const line = await firstLine(fd).catch((cause: Error) => refuse(cause.message, cause));
   if (line.length > bytesMax) return refuse(`the first line is longer than ${bytesMax} bytes`);
   const { decodeText, hasUtf16Bom } = await import('#pki');
   const asUtf8 = 'save the file as UTF-8';

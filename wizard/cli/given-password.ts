@@ -1,0 +1,38 @@
+// `--password-stdin`.
+
+import { join } from 'node:path';
+import { WizardError } from '../errors/errors.js';
+import { usageError } from '../errors/usage.js';
+import { kitFiles } from '../workspace/layout.js';
+import { readPassword, validatePassword } from '../workspace/passwords.js';
+import type { Context } from './command.js';
+import { readSecretFromStdin } from './given-secrets.js';
+import { askNewSecret } from './prompts/ask.js';
+
+const flag = '--password-stdin';
+const hint = `give the password as one line of UTF-8, for example: ${flag} < password.txt`;
+
+/** A terminal would echo the password, so it is asked for there. @throws WizardError `usage`, `cancelled` */
+export async function readPasswordFromStdin({ terminal }: Context, user: string): Promise<string> {
+  if (terminal.interactive) return askNewSecret(`New password of ${user}`, validatePassword);
+  const password = await readSecretFromStdin(flag, 'password', hint);
+  const finding = validatePassword(password);
+  if (finding !== undefined) throw usageError(`${flag}: ${finding.what}`, hint);
+  return password;
+}
+
+/** @returns the password by user name @throws WizardError `usage`, `answer-refused`, `cancelled` */
+export async function readPasswordOfNewUser(
+  context: Context,
+  [name, ...others]: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  if (name === undefined || others.length > 0)
+    throw usageError(`${flag} takes one user`, 'add them one at a time, or generate their passwords with --password');
+  const password = await readPasswordFromStdin(context, name);
+  const present = await readPassword(join(context.dir, kitFiles(name).password));
+  if (present !== undefined && present !== password)
+    throw new WizardError('answer-refused', `the client kit of ${name} has another password; nothing was changed`, {
+      hint: [{ text: 'to replace it', command: ['user', 'passwd', name, flag] }],
+    });
+  return new Map([[name, password]]);
+}
