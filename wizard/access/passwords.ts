@@ -1,3 +1,5 @@
+import { type AdminLogin, adoptedLogin, pendingLogin } from '../workspace/admin-login.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { WizardError } from '../errors/errors.js';
@@ -95,24 +97,57 @@ export async function updatePasswords(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const done: string[] = [];
-  for (const { user, password } of differences) {
-    await auth.userChangePassword(user, password ?? generatePassword(), { signal });
+  const admin = (await adoptedLogin.read(dir))?.user;
+  // A change of the administrator's password ends the login of this connection.
+  const ordered = differences.toSorted((a, b) => Number(a.user === admin) - Number(b.user === admin));
+  for (const { user, password } of ordered) {
     if (password === undefined) {
+      await changeInStore(auth, { user, password: generatePassword() }, dir, signal);
       await moveToRetired(dir, kitFiles(user).password, new Date());
-      done.push(`removed the password of user ${user}`);
-      continue;
-    }
-    if ((await signsIn(auth, user, password, signal)) === false) await addAgain(auth, user, password, signal);
-    done.push(`changed the password of user ${user}`);
+    } else await setPassword(auth, { user, password, mayRecreate: true }, dir, signal);
+    done.push(`${password === undefined ? 'removed' : 'changed'} the password of user ${user}`);
   }
   return done;
 }
 
-/** Recreates a user who was created without a password: etcd accepts a new password for such a user, but ignores it. */
-async function addAgain(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<void> {
-  if (user === rootUserAndRole) {
-    const hint = 'remove "password: true" of root from the plan, and give the role root and a password to another user';
-    throw new WizardError('unverified', "root was created without a password, and etcd can't add one later", { hint });
-  }
-  await recreateUser(auth, user, password, signal);
+/** Hashing a password takes a busy member seconds. */
+const changeTimeoutMs = 15_000;
+
+/** If commands sign in with this password, both are kept until the store has responded. */
+async function changeInStore(auth: Auth, login: AdminLogin, dir: string, signal: AbortSignal): Promise<void> {
+  const isAdmin = (await adoptedLogin.read(dir))?.user === login.user;
+  if (isAdmin) await pendingLogin.write(dir, login);
+  await auth.userChangePassword(login.user, login.password, { signal, timeoutMs: changeTimeoutMs });
+  if (!isAdmin) return;
+  await adoptedLogin.write(dir, login);
+  await pendingLogin.write(dir, undefined);
+}
+
+/** After an interrupted change of the administrator's password, keeps the one that signs in. @throws ClusterError */
+export async function settlePendingLogin(auth: Auth, dir: string, signal: AbortSignal): Promise<void> {
+  const login = await pendingLogin.read(dir);
+  if (login === undefined) return;
+  if (await signsIn(auth, login.user, login.password, signal)) await adoptedLogin.write(dir, login);
+  await pendingLogin.write(dir, undefined);
+}
+
+interface NewPassword {
+  readonly user: string;
+  readonly password: string;
+  /** etcd accepts a password for a user who was created without one, but ignores it until the user is recreated. */
+  readonly mayRecreate: boolean;
+}
+
+/** @throws WizardError `unverified` if the user can't get a password · ClusterError */
+export async function setPassword(auth: Auth, wanted: NewPassword, dir: string, signal: AbortSignal): Promise<void> {
+  const { user, password, mayRecreate } = wanted;
+  await changeInStore(auth, { user, password }, dir, signal);
+  if ((await signsIn(auth, user, password, signal)) !== false) return;
+  if (mayRecreate && user !== rootUserAndRole) return recreateUser(auth, user, password, signal);
+  const what = `${quoteIfNeeded(user)} was created without a password, and etcd can't add one later`;
+  const hint =
+    user === rootUserAndRole
+      ? 'give the role root and a password to another user, and remove any "password: true" of root from the plan'
+      : 'add the user to the plan with "key: existing", so that the same command can recreate it';
+  throw new WizardError('unverified', what, { hint });
 }

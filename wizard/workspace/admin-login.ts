@@ -10,6 +10,9 @@ export type AdminLogin = z.infer<typeof loginSchema>;
 /** The one that a cluster was adopted with. */
 export const adoptedLogin = new StateSection('adoptedLogin', loginSchema);
 
+/** Its successor, from before the store is asked to change the password until it has responded. */
+export const pendingLogin = new StateSection('pendingLogin', loginSchema);
+
 /** A temporary user with the role root, from before auth is enabled until root has signed in. */
 export const fallbackLogin = new StateSection('fallbackLogin', loginSchema);
 

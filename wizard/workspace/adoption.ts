@@ -11,7 +11,11 @@ import { StateSection } from './state.js';
  */
 export const adoptedHeader = '# Written by quorate adopt';
 
-const clientSchema = z.object({ name: z.string(), file: z.string() });
+const clientSchema = z.object({ name: z.string(), file: z.string(),
+  /** The file of its key, if that was given. */
+  key: z.string().exactOptional(),
+  usedForAdoption: z.boolean().exactOptional(),
+});
 
 /** The common name of a client certificate, and where the certificate was found. */
 export type KnownClient = z.infer<typeof clientSchema>;
@@ -19,8 +23,17 @@ export type KnownClient = z.infer<typeof clientSchema>;
 const clients = new StateSection('adoptedClients', z.array(clientSchema));
 const members = new StateSection('adoptedMembers', z.array(z.string()));
 
+const userSchema = z.object({
+  name: z.string(),
+  isRemoved: z.boolean(),
+  /** At the removal, etcd ignored the names in certificates, so the user need never have had one. */
+  hadOnlyPassword: z.boolean().exactOptional(),
+});
+
+export type AdoptedUser = z.infer<typeof userSchema>;
+
 /** The users that the store had at the adoption, and which of them were removed since. */
-const users = new StateSection('adoptedUsers', z.array(z.object({ name: z.string(), isRemoved: z.boolean() })));
+const users = new StateSection('adoptedUsers', z.array(userSchema));
 
 /** Their certificates may be anywhere. @param names undefined once the adopted CA is no longer trusted */
 export const recordAdoptedUsers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
@@ -29,11 +42,21 @@ export const recordAdoptedUsers = (dir: string, names: readonly string[] | undef
     names?.map((name) => ({ name, isRemoved: false })),
   );
 
-export const recordRemovalOfAdoptedUsers = (dir: string, names: readonly string[]): Promise<void> =>
-  users.update(dir, (all) => all?.map((user) => (names.includes(user.name) ? { ...user, isRemoved: true } : user)));
+export const readAdoptedUsers = async (dir: string): Promise<readonly AdoptedUser[]> => (await users.read(dir)) ?? [];
 
-export const removedAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
-  ((await users.read(dir)) ?? []).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
+export const currentAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
+  (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? [] : name));
+
+/** Also takes later users who leave a certificate from before the adoption. */
+export async function recordRemovalOfAdoptedUsers(
+  dir: string,
+  names: readonly string[],
+  hadOnlyPassword = false,
+): Promise<void> {
+  if (names.length === 0) return;
+  const removed = names.map((name) => ({ name, isRemoved: true, ...(hadOnlyPassword && { hadOnlyPassword }) }));
+  await users.update(dir, (all = []) => [...all.filter(({ name }) => !names.includes(name)), ...removed]);
+}
 
 export const recordClients = (dir: string, found: readonly KnownClient[]): Promise<void> =>
   clients.write(dir, [...found]);

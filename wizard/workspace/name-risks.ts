@@ -1,8 +1,8 @@
 // A certificate signs in as the user of its name. So a removed user's name is held until their certificates are rejected.
 
 import { join } from 'node:path';
-import { pathExists } from '#pki';
-import { removedAdoptedUsers } from './adoption.js';
+import { pathExists, stateOf } from '#pki';
+import { type AdoptedUser, readAdoptedUsers } from './adoption.js';
 import { withDirLedger, withDirLedgers } from './authority.js';
 import { pkiFolder } from './layout.js';
 import { readUnconfirmedRevocations, type UnconfirmedRevocation } from './unconfirmed-revocations.js';
@@ -10,18 +10,21 @@ import { readUnconfirmedRevocations, type UnconfirmedRevocation } from './unconf
 /** Why a certificate with this name may still be accepted. */
 export interface NameRisk {
   readonly name: string;
-  /** The user is from before the adoption, and no certificate was found that could be revoked. */
+  /** The user is from before the adoption, and their certificate was not found, or not revoked. */
   readonly hasUnknownCertificate: boolean;
   /** The revocations that all members have to enforce. */
   readonly unconfirmed: readonly UnconfirmedRevocation[];
 }
 
-/** Whether a certificate from before the adoption is known for this name, so that it could be revoked. */
-export async function hasKnownCertificate(dir: string, subject: string, now: Date): Promise<boolean> {
-  if (!(await pathExists(join(dir, pkiFolder)))) return false;
+async function mayHaveValidCertificate(dir: string, user: AdoptedUser, now: Date): Promise<boolean> {
+  if (!(await pathExists(join(dir, pkiFolder)))) return true;
   return withDirLedger({ dir }, (ledger) => {
-    const found = [...ledger.select({ now, subject })].filter(({ foundAt }) => foundAt !== undefined);
-    return found.length > 0 && found.every(({ revocation, notAfter }) => revocation || Date.parse(notAfter) <= +now);
+    // Certificates that Quorate issues for a member are not revoked with a user either.
+    const found = [...ledger.select({ now, subject: user.name })].filter(
+      ({ foundAt, profile }) => foundAt !== undefined || profile === 'server' || profile === 'peer',
+    );
+    if (found.length === 0) return user.hadOnlyPassword !== true;
+    return found.some((entry) => stateOf(entry, now) === 'issued');
   });
 }
 
@@ -50,11 +53,12 @@ async function unconfirmedByName(
 /** Commands and the portal both decide by this. @returns nothing for the names that are safe to use */
 export async function findNameRisks(dir: string, names: readonly string[], now: Date): Promise<readonly NameRisk[]> {
   if (names.length === 0) return [];
-  const adopted = new Set(await removedAdoptedUsers(dir));
+  const adopted = new Map((await readAdoptedUsers(dir)).map((user) => [user.name, user]));
   const byName = await unconfirmedByName(dir, names, now);
   const risks: NameRisk[] = [];
   for (const name of names) {
-    const hasUnknownCertificate = adopted.has(name) && !(await hasKnownCertificate(dir, name, now));
+    const user = adopted.get(name);
+    const hasUnknownCertificate = user?.isRemoved === true && (await mayHaveValidCertificate(dir, user, now));
     const unconfirmed = byName.get(name) ?? [];
     if (hasUnknownCertificate || unconfirmed.length > 0) risks.push({ name, hasUnknownCertificate, unconfirmed });
   }

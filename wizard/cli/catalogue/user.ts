@@ -48,6 +48,20 @@ export const userCommands = {
     examples: { 'quorate user remove ann': 'safe to repeat if it was interrupted or the cluster was down' },
     changesDir: true,
   }),
+  'user passwd': defineCommand({
+    summary: 'replace the password of a user, and test the new one',
+    arguments: { '<name>': 'user name' },
+    options: {
+      '--password-stdin': 'read the password from the first line of stdin; by default it is generated',
+      '-y, --yes': 'do not ask',
+      ...jsonOption,
+    },
+    examples: {
+      'quorate user passwd patroni': 'writes it to the client kit; for a user without one, prints it once',
+      'quorate user passwd patroni --password-stdin': 'at a terminal, asks for it',
+    },
+    changesDir: true,
+  }),
   'user list': defineCommand({
     summary: 'list the users with their roles, and when their certificates expire',
     options: {

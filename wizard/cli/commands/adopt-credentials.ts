@@ -1,5 +1,9 @@
 // The CA, certificate and password that `quorate adopt` is given: tries them, and keeps them in DIR.
 
+import { keepPasswordInKit } from '../../operations/users/change-password.js';
+import { command } from '../../errors/hints.js';
+import { withLock } from '../../workspace/lock.js';
+import { reopenWorkspace } from '../../workspace.js';
 import { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { type ClientTls, EtcdClient } from '#cluster';
@@ -107,6 +111,17 @@ export async function keepLogin({ dir, environment, terminal }: Context, { user 
   );
 }
 
+/** Where certificates do not sign in, etcdctl needs the password in the kit. */
+export async function updateAdminKit(context: Context): Promise<void> {
+  const { dir, signal, terminal } = context;
+  const login = await adoptedLogin.read(dir);
+  if (login === undefined) return;
+  const workspace = await reopenWorkspace(context);
+  await withLock(dir, { signal }, () => keepPasswordInKit(workspace, login.user, login.password));
+  if (login.user !== rootUserAndRole)
+    terminal.say(`note: to give root's kit its password, set ${passwordVariable}, and run: ${command('adopt --user root')}`);
+}
+
 /** After the password was changed, or auth was enabled by hand. */
 export async function replaceLogin(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
   const { dir, signal } = context;
@@ -118,5 +133,6 @@ export async function replaceLogin(context: Context, given: Options<'adopt'>, pl
     client.close();
   }
   await keepLogin(context, given);
+  await updateAdminKit(context);
   return exitCodes.done;
 }

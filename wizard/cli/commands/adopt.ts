@@ -15,7 +15,7 @@ import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted
 import type { CertificateLogin } from '../../operations/adopt/behaviour.js';
 import { describeLimits } from '../../operations/adopt/behaviour.js';
 import { tryImportedRevocations } from '../../operations/adopt/client-ca.js';
-import { recordClientsNear } from '../../operations/adopt/clients.js';
+import { recordAdoptionClient, recordClientsNear } from '../../operations/adopt/clients.js';
 import { enableAuthHint } from '../../operations/adopt/hints.js';
 import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/inspect.js';
 import { detectExternalManager } from '../../operations/adopt/owner.js';
@@ -43,6 +43,7 @@ import {
   replaceLogin,
   requireAcceptedCa,
   tryCertificate,
+  updateAdminKit,
 } from './adopt-credentials.js';
 import { connectionHint, sayNext, sayWritten } from './adopt-messages.js';
 import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.js';
@@ -102,6 +103,7 @@ async function adoptStore(
   const path = await writePlan(context, plan, store);
   await recordCluster(dir, plan);
   const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
+  if (given.cert !== undefined && given.key !== undefined) await recordAdoptionClient(dir, given.cert, given.key);
   const clients = await recordClientsNear(dir, files, store.tls);
   await recordAdoptedUsers(dir, [...running.access.users.keys()]);
   await keepSignIn(context, given, store, { login, hasCaKey: ca !== undefined });
@@ -115,6 +117,7 @@ async function adoptStore(
   sayWritten(context, plan, leftOut);
 
   await withLock(dir, context, () => importAndApply(context, given, plan, ca));
+  await updateAdminKit(context);
   sayLostNames(context, lostNames);
   for (const limit of await describeLimits({ ...context, plan }, login)) terminal.say(`note: ${limit}`);
   if (await needsCaImport(plan, dir)) sayNext(context, given, store);

@@ -109,6 +109,12 @@ export async function readClientCertificates(
 export const clientRoles = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
   declared.users.get(name) ?? live.users.get(name) ?? [];
 
+/** Call it first, so that this file stands for its name. */
+export async function recordAdoptionClient(dir: string, certificate: string, key: string): Promise<void> {
+  const client = await clientIn(resolve(certificate), () => true);
+  if (client !== undefined) await recordClients(dir, [{ ...client, key: resolve(key), usedForAdoption: true }]);
+}
+
 /** Adds the clients that are beside these files to those that DIR knows. */
 export async function recordClientsNear(
   dir: string,

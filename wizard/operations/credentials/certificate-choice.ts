@@ -1,5 +1,8 @@
 // Decides which certificates `quorate cert revoke` revokes, and what their holders have to do afterwards.
 
+import { WizardError } from '../../errors/errors.js';
+import { currentAdoptedUsers } from '../../workspace/adoption.js';
+import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, type RevocationReason, readCertificates, stateOf } from '#pki';
 import { certificateDeviceId } from '../../access/records/devices.js';
@@ -45,10 +48,21 @@ export async function planRevocation(
     const serials = reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], chosen, typed);
     const others = serials.flatMap((serial) => ledgers.map((each) => each.find(serial)).find(Boolean) ?? []);
     return { entries: [...chosen, ...others], spared };
-  });
+  }).catch((error: unknown) => rethrowWithPasswordHint(error, dir, typed));
   const selection = { kind: 'certificates', entries, reason } as const;
   const valid = entries.filter((entry) => stateOf(entry, now) !== 'revoked');
+  for (const presented of await findMemberCertificates(workspace, valid))
+    workspace.report.warn(`${describeMemberCertificate(presented)}; a member needs another one before it reads the revocation list`);
   return { selection, valid, spared, leaked: await findLeakedPasswords(workspace, selection) };
+}
+
+/** A user from before the adoption may have only a password. */
+async function rethrowWithPasswordHint(error: unknown, dir: string, typed: readonly string[]): Promise<never> {
+  if (!(error instanceof WizardError) || error.code !== 'no-such-certificate') throw error;
+  const user = (await currentAdoptedUsers(dir)).find((name) => typed.includes(name));
+  if (user === undefined) throw error;
+  const hint = `${error.hint}; to replace the user's password: ${command('user passwd', user)}`;
+  throw new WizardError(error.code, error.message, { wanted: typed, hint, cause: error });
 }
 
 /**

@@ -1,3 +1,6 @@
+import { isAdopted } from '../../workspace/adoption.js';
+import type { Workspace } from '../../workspace.js';
+import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import {
   authorityFiles,
@@ -61,15 +64,30 @@ export async function hasRevokedKit(dir: string, name: string): Promise<boolean>
   return withDirLedger({ dir }, (ledger) => ledger.revocationOf(certificate.serial) !== undefined);
 }
 
-/** Valid certificates of the user that are not in the client kit. */
+/** The valid certificates with this user's name that members of an adopted cluster present. */
+export async function certificatesSharedWithMembers(
+  workspace: Workspace,
+  name: string,
+): Promise<readonly MemberCertificate[]> {
+  const { plan, dir, now } = workspace;
+  if (!(await isAdopted(dir)) || !(await pathExists(join(dir, pkiFolder, authorityFiles.ledger)))) return [];
+  const valid = await withDirLedgers({ dir }, (ledgers) =>
+    ledgers.flatMap((ledger) => validUserCertificates(ledger, { name, plan }, now())),
+  );
+  return findMemberCertificates(workspace, valid);
+}
+
+/** Valid certificates of the user that are neither in the client kit nor presented by a member. */
 export async function certificatesOutsideKit(
   user: UserInPlan,
   dir: string,
   now: Date,
+  signal = new AbortController().signal,
 ): Promise<readonly LedgerEntry[]> {
   const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
   const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now));
-  return valid.filter(({ serial }) => serial !== own.serial);
+  const others = valid.filter(({ serial }) => serial !== own.serial);
+  return withoutMemberCertificates(others, await findMemberCertificates({ plan: user.plan, dir, signal }, others));
 }
 
 /** The maximum number of certificates printed. */

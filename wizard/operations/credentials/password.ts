@@ -1,6 +1,11 @@
+import { connectToMembers, readAdminTls } from '../../client/client.js';
+import type { Probe } from '../../probes/members.js';
+import { adoptedLogin } from '../../workspace/admin-login.js';
+import { tryCertificateLogin } from '../adopt/behaviour.js';
+import { newPasswordProbe, oldPasswordProbe } from './password-probes.js';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { currentUsername, pathExists, privateMode, replaceFile } from '#pki';
+import { currentUsername, parseCertificate, pathExists, privateMode, replaceFile } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
 import { privateFolderMode } from '../../artifacts/artifact.js';
@@ -8,7 +13,7 @@ import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { kitFiles, kitFolder } from '../../workspace/layout.js';
-import { generatePassword } from '../../workspace/passwords.js';
+import { generatePassword, readPassword } from '../../workspace/passwords.js';
 import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
 
@@ -16,6 +21,27 @@ export interface ReplacedPassword {
   readonly user: string;
   /** Why the store still accepts the old one; undefined if it does not. */
   readonly failure: string | undefined;
+  /** Tries the old password, or the new one if DIR no longer had the old. */
+  readonly probe: Probe;
+}
+
+/** Whether an adopted etcd has just shown that it ignores the names in certificates. */
+export async function signsInByPasswordOnly(workspace: Workspace): Promise<boolean> {
+  const { plan, dir } = workspace;
+  if ((await adoptedLogin.read(dir)) === undefined) return false;
+  const login = await tryAsRoot(workspace, async (_, late) => {
+    const tls = await readAdminTls(dir);
+    // No etcd takes a certificate without a name for a user.
+    if (tls.cert !== undefined && parseCertificate(tls.cert, dir).commonName === '') return undefined;
+    const client = await connectToMembers(plan.members, tls);
+    return tryCertificateLogin(client, late).finally(() => client.close());
+  });
+  return login === 'ignored';
+}
+
+export async function writePasswordFile(dir: string, user: string, password: string): Promise<void> {
+  await mkdir(join(dir, kitFolder(user)), { recursive: true, mode: privateFolderMode });
+  await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
 }
 
 /** They have the hashes of the passwords. Other edits of the plan stay pending. */
@@ -34,13 +60,14 @@ async function rewriteInitialAccessFiles(workspace: Workspace): Promise<void> {
 export async function replacePassword(workspace: Workspace, user: string): Promise<ReplacedPassword> {
   const { dir, now } = workspace;
   const password = generatePassword();
-  await mkdir(join(dir, kitFolder(user)), { recursive: true, mode: privateFolderMode });
-  await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
+  const previous = await readPassword(join(dir, kitFiles(user).password));
+  const probe = previous ? oldPasswordProbe(user, previous) : newPasswordProbe(user, password);
+  await writePasswordFile(dir, user, password);
   await rewriteInitialAccessFiles(workspace);
   const outcome = await tryAsRoot(workspace, async ({ auth }, signal) =>
     (await auth.userList({ signal })).includes(user) ? updatePasswords(auth, [{ user, password }], dir, signal) : [],
   );
-  if ('unknown' in outcome) return { user, failure: outcome.unknown };
+  if ('unknown' in outcome) return { user, failure: outcome.unknown, probe };
   await openHistoryFile(dir).record([{ kind: 'password-replaced', user, by: currentUsername() }], now());
-  return { user, failure: undefined };
+  return { user, failure: undefined, probe };
 }

@@ -214,7 +214,7 @@ async function withoutReadmitted(
   return withDirLedger(workspace, (ledger) =>
     removed.map((user) => {
       const valid = user.fromStore ? validUserCertificates(ledger, { name: user.name, plan: workspace.plan }, now) : [];
-      return valid.some(({ at, serial }) => at > user.at && !ofPortal.has(serial))
+      return valid.some(({ at, serial, foundAt }) => at > user.at && foundAt === undefined && !ofPortal.has(serial))
         ? { ...user, fromStore: false }
         : user;
     }),

@@ -10,7 +10,12 @@ import { describeCredential, isOpenConnection } from './list.js';
 const maxShown = 10;
 
 /** Open connections are left to the caller, which may be able to close them. */
-export function reportWhatStillWorks({ report, dir }: Session, { passwords, stillWorks }: EndedCredentials): void {
+export function reportWhatStillWorks({ report, dir }: Session, ended: EndedCredentials): void {
+  const { passwords, unknownPasswords, stillWorks } = ended;
+  for (const user of unknownPasswords)
+    report.warn(
+      `if ${quoteIfNeeded(user)} has a password from before the adoption, it still works; to replace it: ${command('user passwd', user)}`,
+    );
   for (const { user, failure } of passwords) {
     if (failure === undefined)
       report.say(`replaced the password of ${user}; the new one is in ${join(dir, kitFiles(user).password)}`);

@@ -1,3 +1,7 @@
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
+import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
@@ -22,7 +26,7 @@ import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace.js';
-import { certificatesIssuedTo, validUserCertificates } from './certificates.js';
+import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.js';
 import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
 
 // All user removals go through here: they are recorded in DIR and sent to the portal, and the certificates are revoked.
@@ -131,8 +135,29 @@ async function changeRoster(
   await writeRoster(dir, change(await readRoster(plan, dir, now)));
 }
 
+/** With its own certificate revoked, a member rejects its peers and its HTTP gateway. The name is held instead. */
+async function keepMemberCertificates(workspace: Workspace, name: string): Promise<readonly MemberCertificate[]> {
+  const kept = await certificatesSharedWithMembers(workspace, name);
+  if (kept.length > 0) await recordRemovalOfAdoptedUsers(workspace.dir, [name]);
+  for (const each of kept)
+    workspace.report.warnOnce(
+      `${describeMemberCertificate(each)}, so it is not revoked with the user ${name}; once no member uses it: ${command('cert revoke', each.serial)}`,
+    );
+  return kept;
+}
+
+/** @throws WizardError `answer-refused` */
+async function refuseNamesOfMembers(workspace: Workspace, users: readonly { readonly name: string }[]): Promise<void> {
+  for (const { name } of users) {
+    const [shared] = await certificatesSharedWithMembers(workspace, name);
+    if (shared === undefined) continue;
+    const what = `${describeMemberCertificate(shared)}, and would sign in as ${name}; nothing was changed`;
+    throw new WizardError('answer-refused', what, { hint: 'choose another name' });
+  }
+}
+
 /**
- * Revokes all certificates of users, permanently. Safe to repeat.
+ * Revokes all certificates of users, permanently, except those that members present. Safe to repeat.
  * @param fromStore whether they are deleted from the store too, now and after any restore
  * @throws WizardError `busy` · PkiError
  */
@@ -146,8 +171,10 @@ export function revokeUsers(
   return withLock(dir, {}, async () => {
     await recordRemovals(workspace, names, fromStore, now);
     const view = await synchronizePortal(plan, dir, now);
+    const kept: MemberCertificate[] = [];
+    for (const name of names) kept.push(...(await keepMemberCertificates(workspace, name)));
     const choose = (ledger: Ledger) => [
-      ...names.flatMap((name) => validUserCertificates(ledger, { name, plan }, now)),
+      ...names.flatMap((name) => withoutMemberCertificates(validUserCertificates(ledger, { name, plan }, now), kept)),
       ...outlivingRemoval(ledger, view, now),
     ];
     const revoked = (await hadCertificates(workspace, names, now))
@@ -229,6 +256,7 @@ export async function revokeFormerHolders(
     usersOf(plan).map(({ name }) => name),
   );
   if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
+  if (issuedBy === 'any') await refuseNamesOfMembers(workspace, fresh);
   const view = await synchronizePortal(plan, dir, now);
   const owners = ownersOutsidePlan(plan, view);
   refuseLookAlikes(plan, names, owners);

@@ -33,21 +33,16 @@ export async function verifyEndedCredentials(
   more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
   if (names.length + serials.length === 0) return [];
-  const certificates = await confirmAndReleaseNames(
+  const replaced = passwords.filter(({ failure }) => failure === undefined);
+  const tried = await confirmAndReleaseNames(
     workspace,
     ({ serial, subject }) => serials.includes(serial) || names.includes(subject),
-    more,
+    [...more, ...replaced.map(({ probe }) => probe)],
   );
-  return [
-    ...certificates,
-    ...passwords.map(
-      ({ user, failure }): Verification => ({
-        claim: 'password-ended',
-        subject: user,
-        ...(failure === undefined ? confirmed : unverified(failure)),
-      }),
-    ),
-  ];
+  const untried = passwords.flatMap(({ user, failure }): Verification[] =>
+    failure === undefined ? [] : [{ claim: 'password-ended', subject: user, ...unverified(failure) }],
+  );
+  return [...tried, ...untried];
 }
 
 /** For commands that apply the whole plan: tries every revocation that is not confirmed yet. */

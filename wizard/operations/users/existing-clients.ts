@@ -1,16 +1,19 @@
 // The clients that an adopted cluster had before Quorate, when auth is enabled. They keep their own files.
 
+import { ClusterError } from '#cluster';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { matchPorts, type ObservedPort, observePorts } from '../adopt/presented.js';
 import type { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Certificate, listFolder, PkiError, pathExists, readCertificates, readClientFiles } from '#pki';
+import { type Certificate, listFolder, PkiError, pathExists, readCertificates, readClientFiles, stateOf } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../certificates/ca-history.js';
 import { memberTlsEndpoints } from '../../certificates/verify/endpoints.js';
-import { readAdminTls } from '../../client/client.js';
+import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { tlsHandshake } from '../../client/handshake.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import type { Plan, Role } from '../../plan/plan.js';
-import { type Probe, withNewConnection } from '../../probes/members.js';
+import { type Probe, tryRead, withNewConnection } from '../../probes/members.js';
 import { trySignIn } from '../../probes/users.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
@@ -24,33 +27,17 @@ import { applyPlanFiles } from '../plan-files.js';
 import { withProposedRole } from './own-role.js';
 
 export interface ExistingClient extends KnownClient {
-  /** `member`: it is a member's certificate, which a client may use too. */
-  readonly state: 'valid' | 'member' | 'expired' | 'revoked';
+  readonly state: 'valid' | 'expired' | 'revoked';
+  /** Whether members present every known certificate with its name. A client may use the same one. */
+  readonly isPresented: boolean;
   /** Undefined if the file can't be read any more. */
   readonly notAfter: Date | undefined;
-}
-
-/** The common names of the certificates that members present at their client and peer ports. */
-async function readServedNames({ plan, signal }: Workspace): Promise<ReadonlySet<string>> {
-  const endpoints = memberTlsEndpoints(plan);
-  const handshakes = await Promise.all(endpoints.map((endpoint) => tlsHandshake({ endpoint, signal })));
-  return new Set(handshakes.flatMap(({ chain: [leaf] }) => commonNameOf(leaf) ?? []));
-}
-
-const commonNameOf = (leaf: X509Certificate | undefined): string | undefined =>
-  /^CN=(.*)$/m.exec(leaf?.subject ?? '')?.[1];
-
-/** The peer port of a single member often has no TLS, so its certificate is only known by its name or address. */
-function looksLikeMember({ members }: Plan, { name, file }: KnownClient, certificate?: Certificate): boolean {
-  if (/\b(peer|server)\b[^/]*$/.test(file) || members.some((member) => member.name === name)) return true;
-  const hasAddress = certificate?.names.some(({ value }) => members.some(({ host }) => host === value));
-  return hasAddress === true && certificate?.extendedUsages.includes('serverAuth') === true;
 }
 
 async function examineClient(
   workspace: Workspace,
   client: KnownClient,
-  served: ReadonlySet<string>,
+  ports: readonly ObservedPort[],
 ): Promise<ExistingClient> {
   const { plan, dir, now } = workspace;
   const [certificate] = await readCertificates(client.file).catch(() => []);
@@ -58,27 +45,37 @@ async function examineClient(
   const entries = hasLedger
     ? await withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), subject: client.name })])
     : [];
-  const known = { ...client, notAfter: certificate?.notAfter };
-  if (entries.length > 0 && entries.every(({ revocation }) => revocation)) return { ...known, state: 'revoked' };
+  const valid = entries.filter((entry) => stateOf(entry, now()) === 'issued');
+  const isPresented =
+    certificate !== undefined &&
+    [certificate, ...valid].every(({ fingerprint }) => ports.some((port) => port.fingerprint === fingerprint));
+  const known = { ...client, isPresented, notAfter: certificate?.notAfter };
+  const isInLedger = entries.some(({ serial }) => certificate === undefined || serial === certificate.serial);
+  const isRevoked = isInLedger && entries.every(({ revocation }) => revocation);
+  if (isRevoked) return { ...known, state: 'revoked' };
   if (certificate !== undefined && certificate.notAfter <= now()) return { ...known, state: 'expired' };
-  const isMember = served.has(client.name) || looksLikeMember(plan, client, certificate);
-  return { ...known, state: isMember ? 'member' : 'valid' };
+  return { ...known, state: 'valid' };
 }
 
-/** Those found at adoption, and those in `paths`, which are recorded. @throws WizardError `usage` */
+/** Those found at adoption, and those in `paths`. Changes nothing. @throws WizardError `usage` */
 export async function findExistingClients(
   workspace: Workspace,
   paths: readonly string[],
 ): Promise<readonly ExistingClient[]> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, signal } = workspace;
   const named = await readClientCertificates(paths, await readAdminTls(dir));
   const clients = distinctClients([...(await recordedClients(dir)), ...named]);
-  if (named.length > 0) await recordClients(dir, clients);
-  await recordFoundCertificates(plan, dir, now());
-  const served = await readServedNames(workspace);
+  const ports = await observePorts(plan, signal);
   const examined: ExistingClient[] = [];
-  for (const client of clients) examined.push(await examineClient(workspace, client, served));
+  for (const client of clients) examined.push(await examineClient(workspace, client, ports));
   return examined;
+}
+
+/** Keeps the clients for later commands, and adds their certificates to the ledger. */
+export async function recordExistingClients({ plan, dir, now }: Workspace, clients: readonly KnownClient[]): Promise<void> {
+  const found = clients.map(({ name, file }) => ({ name, file }));
+  await recordClients(dir, distinctClients([...(await recordedClients(dir)), ...found]));
+  await recordFoundCertificates(plan, dir, now());
 }
 
 /** The clients that have a certificate for the HTTP gateway, from an earlier `bootstrap` or by its hint. */
@@ -121,7 +118,8 @@ export async function planClientUsers(workspace: Workspace, users: readonly Clie
 }
 
 /** `app.key` beside `app.crt` is openssl's custom, and `app-key.pem` beside `app.pem` cfssl's. */
-async function readClientCredentials(certificate: string) {
+async function readClientCredentials({ file: certificate, key: given }: KnownClient) {
+  if (given !== undefined) return readClientFiles({ certificate, key: given });
   const stem = certificate.replace(/(-cert)?\.\w+$/, '');
   for (const key of [`${stem}.key`, `${stem}-key.pem`, `${stem}.key.pem`])
     if (await pathExists(key)) return readClientFiles({ certificate, key });
@@ -129,11 +127,38 @@ async function readClientCredentials(certificate: string) {
 }
 
 /** Signs in with the client's own certificate and key, over gRPC. */
-export const existingClientProbe = ({ name, file }: KnownClient): Probe => ({
-  statement: { claim: 'client-keeps-access', subject: name },
+export const existingClientProbe = (known: KnownClient): Probe => ({
+  statement: { claim: 'client-keeps-access', subject: known.name },
   async run(at) {
-    const tls = { ...at.tls, ...(await readClientCredentials(file)) };
+    const { name, file } = known;
+    const tls = { ...at.tls, ...(await readClientCredentials(known)) };
     const hint = [{ text: 'to give it a kit', command: ['user', 'add', name, '--role', 'ROLE'] }];
     return withNewConnection(at.member, tls, (client) => trySignIn(client, at, { name, what: file, hint }));
   },
 });
+
+const readTimeoutMs = 5_000;
+
+type ReadResult = 'allowed' | 'denied' | 'unknown';
+
+async function tryClientRead({ plan, dir, signal }: Workspace, known: KnownClient): Promise<ReadResult> {
+  try {
+    const tls = { ...(await readAdminTls(dir)), ...(await readClientCredentials(known)) };
+    const client = await connectToMembers(plan.members, tls);
+    const read = await tryRead(client, { signal, timeoutMs: readTimeoutMs }).finally(() => client.close());
+    return read === 'allowed' ? 'allowed' : 'denied';
+  } catch (error) {
+    if (signal.aborted || !(error instanceof ClusterError || error instanceof PkiError)) throw error;
+    return 'unknown';
+  }
+}
+
+/** The clients for which a read with their own certificate and key has this result. */
+export async function selectByRead(
+  workspace: Workspace,
+  clients: readonly KnownClient[],
+  wanted: 'allowed' | 'denied',
+): Promise<readonly KnownClient[]> {
+  const results = await mapConcurrent(clients, (client) => tryClientRead(workspace, client));
+  return clients.filter((_, at) => results[at] === wanted);
+}

@@ -22,7 +22,7 @@ import { removedAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { hasKnownCertificate } from '../../workspace/name-risks.js';
+import { findNameRisks } from '../../workspace/name-risks.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace.js';
@@ -122,7 +122,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
   }
   const uploadFailure = await deliverRevocations(edited);
-  const isGone = userRemovedProbe(name, !hasCa || (await hasUnfoundCertificates(dir, name, now)));
+  const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
   const left = ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each)));
   return {
@@ -144,9 +144,9 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   };
 }
 
-/** Certificates from before an adoption can only be revoked if they were found. */
-async function hasUnfoundCertificates(dir: string, name: string, now: Date): Promise<boolean> {
-  return (await removedAdoptedUsers(dir)).includes(name) && !(await hasKnownCertificate(dir, name, now));
+/** Certificates from before an adoption are revoked only if they were found, and no member presents them. */
+async function hasUnrevokedCertificates(dir: string, name: string, now: Date): Promise<boolean> {
+  return (await findNameRisks(dir, [name], now)).some(({ hasUnknownCertificate }) => hasUnknownCertificate);
 }
 
 type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;

@@ -1,5 +1,8 @@
 // Before auth is enabled on an adopted cluster: which of its clients get a user, and the confirmation.
 
+import { usageError } from '../../../errors/usage.js';
+import { evidenceOfUse, findLockoutsToName, kubernetesClient, type Lockout } from '../../../operations/adopt/lockout.js';
+import type { ReviewedClients } from '../../../operations/apply/scoped/bootstrap.js';
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { readAccess } from '../../../access/live.js';
@@ -14,11 +17,12 @@ import {
   findExistingClients,
   findHttpClients,
   planClientUsers,
+  recordExistingClients,
   roleNameOf,
 } from '../../../operations/users/existing-clients.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
 import { apiServerUser } from '../../../plan/applications.js';
-import type { Plan } from '../../../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import { issuedFolder, kitFiles } from '../../../workspace/layout.js';
@@ -28,27 +32,30 @@ import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { askForClientRole, askWhetherHttp } from '../../prompts/role-choice.js';
 
-/** k3s names the API server's certificate etcd-client, as tutorials name any client's. */
-const isApiServer = ({ name }: ExistingClient, hasKubernetes: boolean): boolean =>
-  name === apiServerUser || (hasKubernetes && /apiserver|^kubernetes$|^etcd-client$/.test(name));
+/** A plan has no user with the name of a member. */
+const canBeUser = ({ members }: Plan, name: string): boolean =>
+  userNameRule(name) === undefined && !members.some((member) => member.name === name);
 
-const canGetUser = ({ name, state }: ExistingClient): boolean =>
-  (state === 'valid' || state === 'member') && userNameRule(name) === undefined;
+interface Situation {
+  readonly clientCount: number;
+  readonly hasKubernetes: boolean;
+}
 
 /** Changes nothing. @returns undefined if the client gets no user */
 async function askForUser(
   context: Context,
   plan: Plan,
   client: ExistingClient,
-  hasKubernetes: boolean,
+  { clientCount, hasKubernetes }: Situation,
 ): Promise<ClientUser | undefined> {
   const { name } = client;
-  const needsRoot = isApiServer(client, hasKubernetes);
-  const chosen = await askForClientRole(plan, { ...client, isMember: client.state === 'member', needsRoot });
+  const isMember = client.isPresented && evidenceOfUse(client, clientCount) === undefined;
+  // Any client may be the API server.
+  const chosen = await askForClientRole(plan, { ...client, isMember, needsRoot: hasKubernetes && !isMember });
   if (chosen === undefined) return undefined;
   const role = typeof chosen === 'string' ? chosen : await proposeRole(openWorkspace(context, plan), name, [chosen]);
   const isPlanned = plan.access.users.some((user) => user.name === name);
-  return { name, role, usesHttp: !needsRoot && !isPlanned && (await askWhetherHttp(name)) };
+  return { name, role, usesHttp: !isPlanned && (await askWhetherHttp(name)) };
 }
 
 function printProspect(
@@ -62,8 +69,37 @@ function printProspect(
   if (client.state === 'expired' || client.state === 'revoked') terminal.say(`${client.state}, and skipped: ${who}`);
   else if (usesHttp) terminal.warn(`locked out until it has a new password and certificate: ${who}, ${as}`);
   else if (roles.length > 0) terminal.say(`keeps access over gRPC: ${who}, ${as}`);
-  else if (client.state === 'valid') terminal.warn(`would be locked out: ${who}`);
-  else terminal.say(`gets no user, as a member needs none: ${who}`);
+  else terminal.warn(`would be locked out: ${who}${client.isPresented ? ', if a client uses it; a member presents it' : ''}`);
+}
+
+/** @throws WizardError `usage` unless each name is that of a client without a role */
+function requireLockable(names: readonly string[], withoutRole: readonly ExistingClient[]): void {
+  const known = [...withoutRole.map(({ name }) => name), kubernetesClient];
+  const wrong = names.find((name) => !known.includes(name));
+  if (wrong !== undefined)
+    throw usageError(
+      `--lock-out ${quoteIfNeeded(wrong)}: this is not a known client without a role`,
+      `choose from: ${known.map(quoteIfNeeded).join(', ')}`,
+    );
+}
+
+/** @throws WizardError `answer-refused` if there are any */
+function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options<'bootstrap'>): void {
+  const [first] = lockouts;
+  if (first === undefined) return;
+  const who = lockouts.map(({ name, evidence }) => `${quoteIfNeeded(name)} (${evidence})`).join(' and ');
+  const names = new Set([...(given.lockOut ?? []), ...lockouts.map(({ name }) => name)]);
+  const clients = given.clients === undefined ? [] : ['--clients', ...given.clients];
+  const user = first.name === kubernetesClient ? 'COMMON-NAME' : first.name;
+  const role = names.has(kubernetesClient) ? rootUserAndRole : 'ROLE';
+  throw new WizardError('answer-refused', `enabling auth would lock out ${who}; nothing was changed`, {
+    hint: [
+      canBeUser(plan, first.name)
+        ? { text: 'to keep its access', command: ['user', 'add', user, '--role', role] }
+        : { text: 'no user can have that name, so give its clients a kit', command: ['user', 'add', 'NAME', '--role', role] },
+      { text: 'to go ahead', command: ['bootstrap', '--yes', ...clients, '--lock-out', ...names] },
+    ],
+  });
 }
 
 /** @throws WizardError `answer-refused` without a terminal, `cancelled` */
@@ -90,15 +126,14 @@ async function prepareHttpClient(context: Context, name: string, isPrepared: boo
 /**
  * Lists the known clients, and requires confirmation, because the store can't tell which other clients it has. At a
  * terminal it asks for their roles first. Users are added to the plan only after the confirmation.
- * @returns the clients that should keep access with their own certificates
- * @throws WizardError `answer-refused` without a terminal and `--yes`, `cancelled`, `usage`
+ * @throws WizardError `answer-refused` without a terminal and `--yes` or for a lockout that was not named, `cancelled`, `usage`
  */
 export async function reviewLockout(
   context: Context,
   plan: Plan,
   store: EtcdClient,
   given: Options<'bootstrap'>,
-): Promise<readonly ExistingClient[]> {
+): Promise<ReviewedClients> {
   const { terminal, signal } = context;
   const workspace = openWorkspace(context, plan);
   const clients = await findExistingClients(workspace, given.clients ?? []);
@@ -106,11 +141,16 @@ export async function reviewLockout(
   const declared = toUsersAndRoles(plan.access);
   const hasKubernetes = await servesKubernetes(store, signal);
 
+  const valid = clients.filter(({ state }) => state === 'valid');
+  const atRisk = valid.filter((client) => clientRoles(client, live, declared).length === 0);
+  const { lockOut = [] } = given;
+  requireLockable(lockOut, atRisk);
+
   const users = new Map<string, ClientUser>();
   const asks = terminal.interactive && given.yes !== true;
-  for (const client of asks ? clients.filter(canGetUser) : []) {
-    if (clientRoles(client, live, declared).length > 0) continue;
-    const user = await askForUser(context, plan, client, hasKubernetes);
+  const asked = atRisk.filter(({ name }) => asks && canBeUser(plan, name) && !lockOut.includes(name));
+  for (const client of asked) {
+    const user = await askForUser(context, plan, client, { clientCount: valid.length, hasKubernetes });
     if (user !== undefined) users.set(client.name, user);
   }
   const rolesOf = (client: ExistingClient): readonly string[] => {
@@ -131,9 +171,18 @@ export async function reviewLockout(
     terminal.warn(
       'Kubernetes uses this store: the certificate in --etcd-certfile of every API server needs a user with the role root',
     );
+  const prospects = valid.map((client) => ({ ...client, roles: rolesOf(client) }));
+  const lockouts = findLockoutsToName(prospects, new Map([...live.users, ...declared.users]), hasKubernetes);
+  const decided = [...lockOut, ...asked.map(({ name }) => name)];
+  const undecided = lockouts.filter(({ name }) => !decided.includes(name));
+  refuseLockouts(plan, undecided, given);
   if (given.yes !== true) await requireConsent(context);
 
+  await recordExistingClients(workspace, clients);
   await planClientUsers(workspace, [...users.values()]);
   for (const { name } of clients.filter(usesHttp)) await prepareHttpClient(context, name, prepared.has(name));
-  return clients.filter((client) => canGetUser(client) && rolesOf(client).length > 0 && !usesHttp(client));
+  return {
+    kept: prospects.filter((client) => client.roles.length > 0 && !usesHttp(client)),
+    withoutRole: prospects.filter(({ roles }) => roles.length === 0),
+  };
 }

@@ -1,3 +1,4 @@
+import { currentAdoptedUsers } from '../../../workspace/adoption.js';
 import { dayMs, daysLeft, type Ledger, type LedgerEntry } from '#pki';
 import { type RoleReport, roleRemarks, type UserReport } from '../../../access/desired/report.js';
 import { isAwaitingApproval, isPending } from '../../../access/records/decisions.js';
@@ -41,10 +42,12 @@ export async function userListCommand(context: Context, given: Options<'user lis
   );
   const latest = new Map(view.latest.map((each) => [each.name, each]));
   const withPassword = await namesWithPassword(plan, context.dir, now);
+  const adopted = new Set(await currentAdoptedUsers(context.dir));
   const users = await withDirLedger(context, (ledger) => {
     const certificationOf = certifications(ledger, now);
     return listedUsers(plan, report.users, withPassword).map((user) => ({
       ...user,
+      ...(isPasswordUnknown(user, adopted) && { passwordUnknown: true }),
       ...certificationOf(user, latest.get(user.name)),
       invitation: invitationOf(invitations.get(user.name), now),
     }));
@@ -56,7 +59,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
     user.name,
     rolesText(user, report.unknown === undefined) || '-',
     user.key,
-    user.password ? 'yes' : 'no',
+    user.passwordUnknown ? 'unknown' : user.password ? 'yes' : 'no',
     certificateWords(user, now),
   ]);
   terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
@@ -68,6 +71,10 @@ export async function userListCommand(context: Context, given: Options<'user lis
       `${pluralize(waiting.length, 'request waits', 'requests wait')} for approval: ${command('access requests')}`,
     );
 }
+
+/** The store does not reveal who has a password, so it is known only of the users whose credentials Quorate provides. */
+const isPasswordUnknown = ({ name, key, password }: ListedUser, adopted: ReadonlySet<string>): boolean =>
+  !password && (key === 'unknown' || key === 'existing' || adopted.has(name));
 
 export interface ListedUser extends UserReport {
   /** The roles that the user holds; the intended ones if the store could not be read. */

@@ -1,3 +1,4 @@
+import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { keyToLatin1, type LeaseInfo } from '#cluster';
 import { formatKey } from '../../../access/format-keys.js';
 import type { PortalView } from '../../../access/records/synchronize.js';
@@ -5,7 +6,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import { validUserCertificates } from '../../../operations/credentials/certificates.js';
+import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
 import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
@@ -63,7 +64,7 @@ async function review(
 ): Promise<void> {
   const { plan, engine, runtime, report } = workspace;
   const { name } = given;
-  const certificates = await countValidCertificates(workspace, name);
+  const certificates = await countRevocableCertificates(workspace, name);
   const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
   if (!isKnown && certificates === 0)
     report.say(`${name} is not in the plan and has no valid certificate; checking the store`);
@@ -74,9 +75,11 @@ async function review(
   await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
 }
 
-async function countValidCertificates({ plan, dir, now }: Workspace, name: string): Promise<number> {
+async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {
+  const { plan, dir, now } = workspace;
   if (await needsCaImport(plan, dir)) return 0;
-  return withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()).length);
+  const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()));
+  return withoutMemberCertificates(valid, await certificatesSharedWithMembers(workspace, name)).length;
 }
 
 /** Such a user has no certificate that only the portal knows. */

@@ -1,0 +1,30 @@
+import type { ExitCode } from '../../../errors/errors.js';
+import { changePassword } from '../../../operations/users/change-password.js';
+import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { quoteIfNeeded } from '../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { readPasswordFromStdin } from '../../given-password.js';
+import { requireConfirmation } from '../confirm.js';
+import { readWorkspace } from '../plan-file.js';
+
+export async function userPasswdCommand(context: Context, given: Options<'user passwd'>): Promise<ExitCode> {
+  const { terminal } = context;
+  const { name } = given;
+  const who = quoteIfNeeded(name);
+  const workspace = await readWorkspace(context);
+  const chosen = given.passwordStdin === true ? await readPasswordFromStdin(context, who) : undefined;
+  if (terminal.interactive && chosen === undefined)
+    await requireConfirmation(context, given, `Generate a new password for ${who}? The old one stops working.`);
+
+  const { password, file, verifications } = await changePassword(workspace, name, chosen);
+  const shown = chosen === undefined && file === undefined ? password : undefined;
+  if (given.json === true)
+    terminal.json({ name, file, password: shown, verifications: verificationsJson(verifications) });
+  else if (shown !== undefined) terminal.result(shown);
+  const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
+  terminal.done(`set the password of ${who}; it is ${place}`);
+  if (!workspace.engine.closesRevokedConnections)
+    terminal.say('note: watches that were opened with the old password continue until the members restart');
+  return reportVerifications(context.report, verifications);
+}

@@ -1,0 +1,38 @@
+// Signs in with a replaced password and with its successor.
+
+import { hasCode } from '#cluster';
+import type { Probe, ProbedMember } from '../../probes/members.js';
+import { confirmed, type Outcome, refuted, unverified } from '../../probes/verification.js';
+import { quoteIfNeeded } from '../../util/format.js';
+
+type Outcomes = Readonly<Record<'accepted' | 'rejected', Outcome>>;
+
+async function signIn({ root, call }: ProbedMember, user: string, password: string, outcomes: Outcomes): Promise<Outcome> {
+  try {
+    await root.auth.authenticate(user, password, call);
+    return outcomes.accepted;
+  } catch (error) {
+    if (hasCode(error, 'auth-failed')) return outcomes.rejected;
+    if (hasCode(error, 'auth-not-enabled')) return unverified('auth is disabled');
+    throw error;
+  }
+}
+
+const refutation = (user: string, found: string): Outcome =>
+  refuted(found, [{ text: 'to set another one', command: ['user', 'passwd', user] }]);
+
+export function newPasswordProbe(user: string, password: string): Probe {
+  const rejected = refutation(user, `the new password of ${quoteIfNeeded(user)} is rejected`);
+  return {
+    statement: { claim: 'password-works', subject: user },
+    run: (at) => signIn(at, user, password, { accepted: confirmed, rejected }),
+  };
+}
+
+export function oldPasswordProbe(user: string, password: string): Probe {
+  const accepted = refutation(user, `the old password of ${quoteIfNeeded(user)} still works`);
+  return {
+    statement: { claim: 'password-ended', subject: user },
+    run: (at) => signIn(at, user, password, { accepted, rejected: confirmed }),
+  };
+}
