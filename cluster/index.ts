@@ -16,6 +16,12 @@ export {
   type RaisedAlarm,
   type SnapshotChunk,
 } from './client/client.js';
+export {
+  type ConnectionFailure,
+  connectionFailureOf,
+  connectionFailuresOf,
+  isHandshakeFailure,
+} from './client/failure.js';
 export { withTimeout } from './deadline.js';
 export { ClusterError, type ClusterErrorCode, hasCode } from './errors.js';
 export { findPortOwner } from './listener/port-holder.js';

@@ -1,8 +1,41 @@
 import { status as grpc, type ServiceError } from '@grpc/grpc-js';
-import { ClusterError, type ClusterErrorCode, errorCodeFromMessage } from '../errors.js';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, hasCode } from '../errors.js';
 import { type Endpoint, proxyForEndpoint } from './endpoint.js';
 
+type NetworkFailure = 'refused' | 'unresolved' | 'no-route' | 'timeout' | 'other';
+
+/** Something listens, but no usable connection came about. */
+const handshakeFailures = [
+  'server-name-mismatch',
+  'server-expired',
+  'server-not-yet-valid',
+  'server-untrusted',
+  'certificate-required',
+  'client-rejected',
+  'client-expired',
+  'not-tls',
+  'not-http2',
+  'closed',
+] as const;
+
+/** Why a connection failed. `closed` is without a TLS alert, so it may or may not be a rejection. */
+export type ConnectionFailure = NetworkFailure | (typeof handshakeFailures)[number];
+
+/** Of several endpoints, the first counts. @returns undefined unless the error is `connection-failed` */
+export const connectionFailureOf = (error: unknown): ConnectionFailure | undefined => connectionFailuresOf(error)[0];
+
+/** The failure at each endpoint that was tried. */
+export function connectionFailuresOf(error: unknown): readonly ConnectionFailure[] {
+  if (!hasCode(error, 'connection-failed')) return [];
+  const endpoints = (error.details.endpoints ?? [error.details]) as readonly { readonly failure?: ConnectionFailure }[];
+  return endpoints.map(({ failure = 'other' }) => failure);
+}
+
+export const isHandshakeFailure = (failure: ConnectionFailure | undefined): boolean =>
+  handshakeFailures.some((each) => each === failure);
+
 interface Reason {
+  readonly failure: ConnectionFailure;
   readonly pattern: RegExp;
   readonly reason: string;
   readonly hint?: string;
@@ -10,36 +43,69 @@ interface Reason {
 
 // Explains the connection errors of grpc-js, Node's tls and OpenSSL.
 const reasons: readonly Reason[] = [
-  { pattern: /ECONNREFUSED/, reason: 'connection refused', hint: 'is a server running and listening there?' },
-  { pattern: /ENOTFOUND|EAI_AGAIN|Name resolution failed/, reason: 'the host name does not resolve' },
-  { pattern: /EHOSTUNREACH|ENETUNREACH/, reason: 'no route to the host' },
-  // grpc-js reports nothing else when a proxy refuses the connection.
-  { pattern: /Last error: undefined/, reason: 'no connection' },
-  { pattern: /ETIMEDOUT/, reason: 'the connection timed out', hint: 'a firewall may drop the packets' },
   {
+    failure: 'refused',
+    pattern: /ECONNREFUSED/,
+    reason: 'connection refused',
+    hint: 'is a server running and listening there?',
+  },
+  {
+    failure: 'unresolved',
+    pattern: /ENOTFOUND|EAI_AGAIN|Name resolution failed/,
+    reason: 'the host name does not resolve',
+  },
+  { failure: 'no-route', pattern: /EHOSTUNREACH|ENETUNREACH/, reason: 'no route to the host' },
+  // grpc-js reports nothing else when a proxy refuses the connection.
+  { failure: 'no-route', pattern: /Last error: undefined/, reason: 'no connection' },
+  {
+    failure: 'timeout',
+    pattern: /ETIMEDOUT/,
+    reason: 'the connection timed out',
+    hint: 'a firewall may drop the packets',
+  },
+  {
+    failure: 'server-name-mismatch',
     pattern: /ERR_TLS_CERT_ALTNAME_INVALID/,
     reason: "TLS: the server's certificate is not for this host",
     hint: 'use a host name or address that the certificate contains',
   },
-  { pattern: /certificate has expired|CERT_HAS_EXPIRED/, reason: "TLS: the server's certificate has expired" },
   {
+    failure: 'server-expired',
+    pattern: /certificate has expired|CERT_HAS_EXPIRED/,
+    reason: "TLS: the server's certificate has expired",
+  },
+  {
+    failure: 'server-not-yet-valid',
     pattern: /certificate is not yet valid|CERT_NOT_YET_VALID/,
     reason: "TLS: the server's certificate is not valid yet",
   },
   {
+    failure: 'server-untrusted',
     pattern: /self[- ]signed certificate|unable to (get|verify)|certificate signature failure/,
     reason: "TLS: the server's certificate was not issued by the given CA",
     hint: 'is it the CA of this cluster?',
   },
   {
+    failure: 'certificate-required',
     pattern: /alert certificate required|SSL alert number 116/,
     reason: 'TLS: the server requires a client certificate',
     hint: 'specify a certificate and its key',
   },
-  { pattern: /SSL alert number (42|43|44|46|48)/, reason: 'TLS: the server refused the client certificate' },
-  { pattern: /SSL alert number 45/, reason: 'TLS: the client certificate has expired' },
-  { pattern: /wrong version number/, reason: 'TLS: the server does not use TLS', hint: 'try http://' },
   {
+    failure: 'client-rejected',
+    pattern: /SSL alert number (42|43|44|46|48)/,
+    reason: 'TLS: the server refused the client certificate',
+    hint: "the server's log says why, such as another CA in --trusted-ca-file, or --client-cert-allowed-hostname",
+  },
+  { failure: 'client-expired', pattern: /SSL alert number 45/, reason: 'TLS: the client certificate has expired' },
+  {
+    failure: 'not-tls',
+    pattern: /wrong version number/,
+    reason: 'TLS: the server does not use TLS',
+    hint: 'try http://',
+  },
+  {
+    failure: 'not-http2',
     pattern: /Protocol error|Failed to connect/,
     reason: 'the server does not use HTTP/2',
     hint: 'is it a TLS port? try https://',
@@ -48,7 +114,8 @@ const reasons: readonly Reason[] = [
 
 /** Some servers, including Node's, close the connection without an alert when they reject a client certificate. */
 const hungUp: Reason = {
-  pattern: /disconnected before secure TLS connection|ECONNRESET|Protocol error|Failed to connect/,
+  failure: 'closed',
+  pattern: /disconnected before secure TLS connection|ECONNRESET|EPIPE|Protocol error|Failed to connect/,
   reason: 'TLS: the server closed the connection during the handshake',
   hint: "it may have rejected the client certificate; the reason is in the server's log",
 };
@@ -59,7 +126,13 @@ const lastError = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s;
 const notSent = (details: string): boolean => /^(No connection established|Name resolution failed)/.test(details);
 const neverConnected = (details: string): boolean => /waiting for/i.test(details);
 
-function connectionFailed(endpoint: Endpoint, details: string, sent: boolean, cause: unknown): ClusterError {
+function connectionFailed(
+  endpoint: Endpoint,
+  details: string,
+  sent: boolean,
+  cause: unknown,
+  otherwise: ConnectionFailure = 'other',
+): ClusterError {
   const candidates = endpoint.secure ? [hungUp, ...reasons] : reasons;
   const known = candidates.find(({ pattern }) => pattern.test(details));
   const said = known?.reason ?? (lastError.exec(details)?.[1] ?? details).trim();
@@ -71,6 +144,7 @@ function connectionFailed(endpoint: Endpoint, details: string, sent: boolean, ca
       : `to reach it directly: export ${process.env.NO_PROXY ? 'NO_PROXY' : 'no_proxy'}=${endpoint.host}`;
   return new ClusterError('connection-failed', `${endpoint.text}: ${reason}`, {
     endpoint: endpoint.text,
+    failure: known?.failure ?? otherwise,
     reason,
     sent,
     details,
@@ -115,7 +189,7 @@ export function fromGrpcError(error: ServiceError, endpoint: Endpoint, timeoutMs
       return connectionFailed(endpoint, details, !notSent(details), error);
     case grpc.DEADLINE_EXCEEDED:
       if (!neverConnected(details)) return noResponseError(endpoint, `within ${timeoutMs / 1000} s`, error);
-      return connectionFailed(endpoint, `no connection within ${timeoutMs / 1000} s`, false, error);
+      return connectionFailed(endpoint, `no connection within ${timeoutMs / 1000} s`, false, error, 'timeout');
   }
   const plain = plainCodes.get(code) ?? 'remote';
   return new ClusterError(plain, `${endpoint.text}: ${details}`, { ...where, details, cause: error });

@@ -1,21 +1,19 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { authorityFiles, pathExists, readCertificates } from '#pki';
-import { connectAs, connectToMembers } from '../client/client.js';
+import { connectAs, readAdminTls } from '../client/client.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { type Plan, rootUserAndRole, type User } from '../plan/plan.js';
+import { type Member, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
+import { noCertificate, tryAs } from '../probes/admission.js';
+import { isDenial, probeTimeoutMs } from '../probes/members.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { adminFiles } from '../workspace/admin-files.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { observeAccess } from './dir-site.js';
 import { planAccess } from './plan-access.js';
 import { testDeniedRead } from './try-kit.js';
 import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
-
-const patienceMs = 5_000;
 
 /**
  * Verifies that access control works: reads users and roles back, and makes two requests that must be rejected.
@@ -47,16 +45,14 @@ export async function verifyAccess(
       `${command('access plan')} shows it`,
     );
   }
-  await checkWithoutCertificate(plan, dir, signal);
-  // An unreachable cluster must not count as a rejection.
-  await client.auth.status({ signal });
+  const anonymous = await tryWithoutCertificate(plan, dir, signal);
   const tried = await checkWithoutPermission(facts.store, plan, dir, signal);
   const beyond = differing('-').map(({ kind, name, diff }) => {
     const extra = diff.flatMap((line) => (line.startsWith('-') ? line.slice(1).trim() : []));
     return `${kind} ${quoteIfNeeded(name)} (${extra.join(', ')})`;
   });
   return [
-    `verified: requests without a certificate are rejected${tried === undefined ? '' : `, as are unauthorized requests by ${quoteIfNeeded(tried)}`}`,
+    ...describeRejections(anonymous, tried),
     ...(beyond.length === 0
       ? []
       : [
@@ -72,23 +68,53 @@ export async function verifyAccess(
 
 const unverified = (what: string, hint: string): WizardError => new WizardError('unverified', what, { hint });
 
-/** A client that connects without a certificate could still sign in with a password. */
-async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<void> {
-  const ca = await readFile(join(dir, (await adminFiles(dir)).ca), 'utf8');
-  const client = await connectToMembers(plan.members, { ca });
-  try {
-    await client.get('quorate', { signal, timeoutMs: patienceMs });
-  } catch (error) {
-    // An unreachable member must not count as a rejection.
-    if (error instanceof ClusterError && error.code !== 'timeout' && error.code !== 'cancelled') return;
-    throw error;
-  } finally {
-    client.close();
-  }
-  throw unverified(
-    'a request without a certificate was answered',
-    `${command('doctor')} shows the setting that allows it`,
-  );
+/** The names of members, by what they do with a client that has no certificate. */
+interface AnonymousAccess {
+  readonly rejected: readonly string[];
+  /** It connects, and could sign in with a password. */
+  readonly admitted: readonly string[];
+  readonly unknown: readonly string[];
+}
+
+/** @throws WizardError `unverified` if such a client can read keys */
+async function tryWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<AnonymousAccess> {
+  const tls = await readAdminTls(dir);
+  const call = { signal, timeoutMs: probeTimeoutMs };
+  const tryMember = async (member: Member): Promise<keyof AnonymousAccess> => {
+    try {
+      // Linearizable, since a follower may not have applied yet that auth is enabled.
+      const admission = await tryAs({ member, tls, call }, noCertificate, (client) => client.get('quorate', call));
+      if (admission === 'rejected') return 'rejected';
+    } catch (error) {
+      if (signal.aborted || !(error instanceof ClusterError)) throw error;
+      return isDenial(error) ? 'admitted' : 'unknown';
+    }
+    const hint = `${command('doctor')} shows the setting that allows it`;
+    throw unverified(`a request without a certificate was answered by ${member.name}`, hint);
+  };
+  const results = await Promise.all(plan.members.map(tryMember));
+  const namesWith = (result: keyof AnonymousAccess): string[] =>
+    plan.members.filter((_, position) => results[position] === result).map(({ name }) => name);
+  return { rejected: namesWith('rejected'), admitted: namesWith('admitted'), unknown: namesWith('unknown') };
+}
+
+/** @param deniedUser the user whose unauthorized request was rejected */
+function describeRejections(
+  { rejected, admitted, unknown }: AnonymousAccess,
+  deniedUser: string | undefined,
+): string[] {
+  const claim = 'requests without a certificate are rejected';
+  const unauthorized = deniedUser && `unauthorized requests by ${quoteIfNeeded(deniedUser)}`;
+  if (admitted.length + unknown.length === 0)
+    return [`verified: ${claim}${unauthorized ? `, as are ${unauthorized}` : ''}`];
+  const lines: string[] = [];
+  if (unauthorized) lines.push(`verified: ${unauthorized} are rejected`);
+  if (rejected.length > 0) lines.push(`verified at ${rejected.join(', ')}: ${claim}`);
+  if (unknown.length > 0)
+    lines.push(`not verified at ${unknown.join(', ')} that ${claim}: ${command('status')} shows why`);
+  if (admitted.length > 0)
+    lines.push(`clients need no certificate at ${admitted.join(', ')}: only passwords protect the keys`);
+  return lines;
 }
 
 async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {

@@ -1,4 +1,11 @@
-import { ClusterError, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
+import {
+  ClusterError,
+  connectionFailureOf,
+  type EtcdClient,
+  formatHexId,
+  isHandshakeFailure,
+  type MemberInfo,
+} from '#cluster';
 import { quoteShellPrintable } from '#templates';
 import type { StatusResults } from '../client/maintenance.js';
 import { requestStatuses } from '../client/maintenance.js';
@@ -44,7 +51,7 @@ export async function measureStatuses(client: EtcdClient, signal: AbortSignal): 
 export function statusFailureFinding({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding {
   if (cause instanceof ClusterError && isAuthError(cause))
     return doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause));
-  if (cause instanceof ClusterError && /^TLS:|HTTP\/2$/.test(String(cause.details.reason))) {
+  if (cause instanceof ClusterError && isHandshakeFailure(connectionFailureOf(cause))) {
     const hint = cause.hint ?? "check --cacert, --cert and --key; the reason is in the member's log";
     return doctorErrorFinding('handshake-failed', endpoint, String(cause.details.reason), hint);
   }

@@ -29,7 +29,7 @@ export interface Probe {
   run(at: ProbedMember): Promise<Outcome & Partial<Pick<Statement, 'claim'>>>;
 }
 
-const timeoutMs = 5_000;
+export const probeTimeoutMs = 5_000;
 
 /** Each probe costs a TLS handshake at every member. */
 export const maxProbes = 20;
@@ -67,22 +67,6 @@ export async function withNewConnection<Result>(
   return work(client).finally(() => client.close());
 }
 
-/** No answer within the time limit, or no listener, says nothing about a certificate. */
-const saysNothing = /connection refused|timed out|no connection|no route|does not resolve|server's certificate/;
-
-/**
- * Whether the member has rejected the certificate of a new connection. Servers often just close the connection, as a
- * member does that is stopping, so this counts only if the member still serves root.
- * @throws ClusterError if it does not
- */
-export async function isCertificateRejected(error: unknown, { root, call }: ProbedMember): Promise<boolean> {
-  if (!(error instanceof ClusterError) || error.code !== 'connection-failed') return false;
-  // A request is only sent on a connection that the member has accepted.
-  if (error.details.sent !== false || saysNothing.test(error.message)) return false;
-  await tryRead(root, call);
-  return true;
-}
-
 function asUnverified(error: unknown, signal: AbortSignal): Outcome {
   if (signal.aborted) throw error;
   if (error instanceof ClusterError) return unverified(reasonOfFailure(error));
@@ -96,7 +80,7 @@ async function probeMember(
   probes: readonly Probe[],
   signal: AbortSignal,
 ): Promise<Verification[]> {
-  const call = { signal, timeoutMs };
+  const call = { signal, timeoutMs: probeTimeoutMs };
   const resultOf = (probe: Probe, outcome: Outcome): Verification => ({
     ...probe.statement,
     member: member.name,
@@ -134,7 +118,7 @@ export async function probeMembers(target: ProbeTarget, probes: readonly Probe[]
 export async function membersWithoutClientCertificates({ plan, dir, signal }: ProbeTarget): Promise<string[]> {
   const { ca = '' } = await readAdminTls(dir);
   const tryMember = async (member: Member): Promise<string> => {
-    await withNewConnection(member, { ca }, (client) => tryRead(client, { signal, timeoutMs }));
+    await withNewConnection(member, { ca }, (client) => tryRead(client, { signal, timeoutMs: probeTimeoutMs }));
     return member.name;
   };
   return successfulResults(plan.members.map(tryMember), signal);

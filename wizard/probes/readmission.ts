@@ -24,9 +24,12 @@ export async function refuseReadmission(target: RevocationTarget, names: readonl
   if (risks.length === 0) return;
   const adopted = risks.find(({ hasUnknownCertificate }) => hasUnknownCertificate);
   if (adopted !== undefined) {
-    const why =
-      'the removed user may have a certificate from before the adoption, which was not found and so not revoked';
-    throw refusal(adopted.name, why, `if you have that certificate: ${command('cert revoke FILE')}`);
+    const why = 'the removed user may have a certificate from before the adoption, which was not revoked';
+    throw refusal(
+      adopted.name,
+      why,
+      `if you have that certificate, and no member presents it: ${command('cert revoke FILE')}`,
+    );
   }
 
   const nameBySerial = new Map(

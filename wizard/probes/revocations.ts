@@ -2,10 +2,13 @@
 
 import { join } from 'node:path';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
+import { openHistoryFile } from '../access/history/file.js';
 import { command, type Hint, type NextStep } from '../errors/hints.js';
 import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { quoteIfNeeded } from '../util/format.js';
+import { adoptedLogin } from '../workspace/admin-login.js';
+import { removedAdoptedUsers } from '../workspace/adoption.js';
 import { withDirAuthority, withDirLedger } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { listCaFolders } from '../workspace/rotation-stage.js';
@@ -15,16 +18,14 @@ import {
   type UnconfirmedRevocation,
   updateUnconfirmedRevocations,
 } from '../workspace/unconfirmed-revocations.js';
+import { type Admission, isAdmitted, noCertificate, tryAdmission } from './admission.js';
 import {
-  isCertificateRejected,
   maxProbes,
   membersWithoutClientCertificates,
   type Probe,
   type ProbedMember,
   type ProbeTarget,
   probeMembers,
-  tryRead,
-  withNewConnection,
 } from './members.js';
 import { readRolesAt } from './users.js';
 import { confirmed, refuted, type Verification } from './verification.js';
@@ -88,38 +89,58 @@ async function asksForCertificate({ plan, ...target }: ProbeTarget, member: stri
   return (await membersWithoutClientCertificates({ ...target, plan: { ...plan, members } })).length === 0;
 }
 
-/** Removing the user ends the access on any etcd, if auth is enabled. */
+const ignoredList: NextStep = {
+  text: 'if it has the current list already, remove --listen-client-http-urls, with which etcd may ignore it for gRPC',
+};
+
+/** Removing the user ends the access on any etcd, if auth is enabled. @param user empty if the certificate signs in as none */
 async function remedies(target: ProbeTarget, { member }: ProbedMember, user: string, authIsOn: boolean): Promise<Hint> {
   const enforce = await enforcementSteps(target, member.name);
   const isForeign = (await runtimeFor(target.plan).driver.foreignMembers(target.dir)).includes(member.name);
-  if (!isForeign || user === '' || user === rootUserAndRole) return enforce;
+  if (!isForeign) return enforce;
+  if (user === '' || user === rootUserAndRole) return [...enforce, ignoredList];
   const text = authIsOn
     ? `or end the user's access with ${command('user remove', user)}, and continue under a new name`
     : `or enable auth with ${command('bootstrap')}, and give it no user`;
-  return [...enforce, { text }];
+  return [...enforce, { text }, ignoredList];
 }
 
-/** A member that accepts the certificate gives it access, unless auth is enabled and it needs none, or has no user. */
+async function isRemovedUser(dir: string, name: string): Promise<boolean> {
+  if ((await removedAdoptedUsers(dir)).includes(name)) return true;
+  return (await openHistoryFile(dir).read()).some(({ kind, user }) => kind === 'removed' && user === name);
+}
+
+/**
+ * What an accepted certificate gives while auth is enabled. Where clients sign in with passwords, its name need not be
+ * its holder's user, so the lack of such a user means nothing unless that user was removed.
+ */
+async function findUse(
+  dir: string,
+  at: ProbedMember,
+  subject: string,
+  admission: Admission,
+): Promise<'as-user' | 'with-password' | 'none'> {
+  if (subject === '') return 'with-password';
+  const ignoresNames = admission === 'user-empty';
+  if ((await readRolesAt(at, subject)) !== undefined) return ignoresNames ? 'with-password' : 'as-user';
+  const usesPasswords = ignoresNames || (await adoptedLogin.read(dir)) !== undefined;
+  return usesPasswords && !(await isRemovedUser(dir, subject)) ? 'with-password' : 'none';
+}
+
 function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: UnconfirmedRevocation): Probe {
   const owner = subject === '' ? `serial ${serial}` : quoteIfNeeded(subject);
   return {
     statement: { claim: 'certificate-rejected', subject: subject || serial, serial },
     async run(at) {
-      const tls = { ...at.tls, cert, key };
-      let authIsOn: boolean;
-      try {
-        const read = await withNewConnection(at.member, tls, (client) => tryRead(client, at.call));
-        authIsOn = read !== 'allowed';
-      } catch (error) {
-        if (await isCertificateRejected(error, at)) return confirmed;
-        throw error;
-      }
-      if (authIsOn && !(await asksForCertificate(target, at.member.name)))
-        return { ...confirmed, claim: 'certificate-ignored' };
-      // A certificate without a common name lets in any client that has a password.
-      const hasNoUser = authIsOn && subject !== '' && (await readRolesAt(at, subject)) === undefined;
-      if (hasNoUser) return { ...confirmed, claim: 'certificate-unusable' };
-      return refuted(`the revoked certificate of ${owner} still works`, await remedies(target, at, subject, authIsOn));
+      const admission = await tryAdmission(at, { cert, key });
+      if (admission === 'rejected') return confirmed;
+      const works = `the revoked certificate of ${owner} still works`;
+      if (admission === 'allowed') return refuted(works, await remedies(target, at, subject, false));
+      if (await isAdmitted(at, noCertificate)) return { ...confirmed, claim: 'certificate-ignored' };
+      const use = await findUse(target.dir, at, subject, admission);
+      if (use === 'none') return { ...confirmed, claim: 'certificate-unusable' };
+      if (use === 'as-user') return refuted(works, await remedies(target, at, subject, true));
+      return refuted(`${works} with any user's valid password`, await remedies(target, at, '', true));
     },
   };
 }

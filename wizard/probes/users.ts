@@ -13,7 +13,8 @@ import type { Hint } from '../errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { kitFiles } from '../workspace/layout.js';
 import { readPassword } from '../workspace/passwords.js';
-import { isCertificateRejected, isDenial, type Probe, type ProbedMember } from './members.js';
+import { type Candidate, tryAs, unlessRejected } from './admission.js';
+import { isDenial, type Probe, type ProbedMember } from './members.js';
 import { confirmed, type Outcome, refuted, unverified } from './verification.js';
 
 const doctor: Hint = [{ command: ['doctor'] }];
@@ -35,12 +36,18 @@ export async function trySignIn(client: EtcdClient, at: ProbedMember, { name, wh
     return confirmed;
   } catch (error) {
     if (isDenial(error)) return refuted(`${what} does not sign in (${error.message})`, hint);
-    if (await isCertificateRejected(error, at)) return refuted(`${what} is rejected`, hint);
     throw error;
   }
 }
 
-async function tryPassword({ root, call }: ProbedMember, name: string, password: string): Promise<Outcome> {
+const orRejection = (result: Outcome | 'rejected', { what, hint }: SignIn): Outcome =>
+  result === 'rejected' ? refuted(`${what} is rejected`, hint) : result;
+
+/** Signs in with a certificate alone. */
+export const tryCertificateSignIn = async (at: ProbedMember, candidate: Candidate, signIn: SignIn): Promise<Outcome> =>
+  orRejection(await tryAs(at, candidate, (client) => trySignIn(client, at, signIn)), signIn);
+
+export async function tryPassword({ root, call }: ProbedMember, name: string, password: string): Promise<Outcome> {
   try {
     await root.auth.authenticate(name, password, call);
     return confirmed;
@@ -58,9 +65,13 @@ export function kitProbe(dir: string, name: string): Probe {
     statement: { claim: 'kit-works', subject: name },
     async run(at) {
       kit ??= loadKit(name, dir);
-      const client = await (await kit).connect([at.member]);
+      const { connect } = await kit;
       const signIn = { name, what: `the kit of ${name}`, hint: doctor };
-      const outcome = await trySignIn(client, at, signIn).finally(() => client.close());
+      const attempt = async (): Promise<Outcome> => {
+        const client = await connect([at.member]);
+        return trySignIn(client, at, signIn).finally(() => client.close());
+      };
+      const outcome = orRejection(await unlessRejected(at, attempt), signIn);
       const password = await readPassword(join(dir, kitFiles(name).password));
       return outcome === confirmed && password !== undefined ? tryPassword(at, name, password) : outcome;
     },

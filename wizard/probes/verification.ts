@@ -11,10 +11,11 @@ const claims = {
   'roles-apply': (subjects: string) => `the permissions of ${subjects} are in effect`,
   'certificate-rejected': (owners: string) => `the revoked certificate of ${owners} is rejected`,
   'certificate-unusable': (owners: string) =>
-    `the revoked certificate of ${owners} still connects, but has no user: it reaches no key, though some etcd releases let it use leases and compact the history`,
+    `the revoked certificate of ${owners} still connects, but has no user: without another user's password it reaches no key, though some etcd releases let it use leases and compact the history`,
   'certificate-ignored': (owners: string) =>
     `no certificate is asked for, so that of ${owners} gives no access, and only passwords count`,
   'password-ended': (users: string) => `the old password of ${users} has ended`,
+  'password-works': (users: string) => `the new password of ${users} signs in`,
   'user-removed': (users: string) => `${users} is no longer a user`,
   'backup-is-ours': (files: string) => `${files} is a backup of this cluster`,
   'root-signs-in': () => 'root signs in',

@@ -1,6 +1,6 @@
 // What `quorate adopt` advises.
 
-import type { ClusterError } from '#cluster';
+import { type ClusterError, connectionFailuresOf } from '#cluster';
 import { isSignedBy, issuersOf, parseCertificate, parseCertificates } from '#pki';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { serverCertificateRepairSteps } from '../../certificates/verify/repair.js';
@@ -30,18 +30,20 @@ async function serverNameHint({ signal }: Context, given: Options<'adopt'>): Pro
 /** @returns undefined if the error's own hint fits */
 export async function connectionHint(
   context: Context,
-  { code, message }: ClusterError,
+  error: ClusterError,
   given: Options<'adopt'>,
   existing: Plan | undefined,
 ): Promise<string | undefined> {
-  if (message.includes('is not for this host')) return serverNameHint(context, given);
-  if (message.includes('certificate has expired')) return expiredCertificatesHint(existing);
-  if (message.includes('not issued by') && given.cacert === undefined)
+  const failures = connectionFailuresOf(error);
+  if (failures.includes('server-name-mismatch')) return serverNameHint(context, given);
+  if (failures.includes('server-expired') || failures.includes('client-expired'))
+    return expiredCertificatesHint(existing);
+  if (failures.includes('server-untrusted') && given.cacert === undefined)
     return "add --cacert with the cluster's CA certificate";
-  if (code === 'user-empty')
+  if (error.code === 'user-empty')
     return `this etcd signs users in by password: export ${passwordVariable} with root's, and add --user root`;
-  if (/refused the client certificate|closed the connection/.test(message) && given.caKey !== undefined)
-    return `if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
+  if ((failures.includes('client-rejected') || failures.includes('closed')) && given.caKey !== undefined)
+    return `a member with --client-cert-allowed-hostname rejects Quorate's certificates until that flag is removed; if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
   return undefined;
 }
 

@@ -7,14 +7,8 @@ import type { SuppliedCa } from '../../certificates/ca.js';
 import { readAdminTls } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import {
-  isCertificateRejected,
-  membersWithoutClientCertificates,
-  type ProbeTarget,
-  probeMembers,
-  tryRead,
-  withNewConnection,
-} from '../../probes/members.js';
+import { isAdmitted } from '../../probes/admission.js';
+import { membersWithoutClientCertificates, type ProbeTarget, probeMembers } from '../../probes/members.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
 import { quoteValue } from '../../util/format.js';
@@ -34,12 +28,7 @@ async function findRejectingMembers(target: ProbeTarget, ca: SuppliedCa, now: Da
   const results = await probeMembers(target, [
     {
       statement: { claim: 'root-signs-in', subject: ca.certificates[0].commonName },
-      run: (at) =>
-        withNewConnection(at.member, tls, (client) => tryRead(client, at.call)).then(
-          () => confirmed,
-          async (error: unknown) =>
-            (await isCertificateRejected(error, at)) ? refuted('rejected', '') : Promise.reject(error),
-        ),
+      run: async (at) => ((await isAdmitted(at, tls)) ? confirmed : refuted('rejected', '')),
     },
   ]);
   return results.every(({ outcome }) => outcome === 'unverified') ? undefined : membersOf(results.filter(isRefuted));

@@ -1,7 +1,12 @@
+import { ClusterError } from '#cluster';
 import { type CustomProfile, isSignedBy, profiles } from '#pki';
-import { type Credentials, type Endpoint, requestHealth, tlsHandshake } from '../../client/handshake.js';
+import { type Credentials, type Endpoint, tlsHandshake } from '../../client/handshake.js';
 import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
+import { isAdmitted } from '../../probes/admission.js';
+import { probeTimeoutMs } from '../../probes/members.js';
 import { type AuthorityContext, withDirAuthority } from '../../workspace/authority.js';
+import { readAdoptedServerCas, readTrustBundle } from '../../workspace/rotation-stage.js';
+import type { Session } from '../../workspace/session.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.
 
@@ -39,13 +44,24 @@ export const issueProbeCertificate = (
     return { cert: chainPem, key: keyPem };
   });
 
-/** Whether the member accepts this client certificate. */
-export async function acceptsClientCertificate(
-  { host, clientPort }: Member,
-  credentials: Credentials,
-  signal: AbortSignal,
+/** Whether the member was seen to accept all of `trusted`, and to reject all of `dropped`. */
+export async function admitsExactly(
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  member: Member,
+  trusted: readonly Credentials[],
+  dropped: readonly Credentials[] = [],
 ): Promise<boolean> {
-  return (await requestHealth({ endpoint: { host, port: clientPort }, credentials, signal })).error === undefined;
+  const bundle = await readTrustBundle(dir);
+  const ca = bundle + (await readAdoptedServerCas(dir, bundle));
+  const at = { member, tls: { ca, ...trusted[0] }, call: { signal, timeoutMs: probeTimeoutMs } };
+  const tryAll = (all: readonly Credentials[]): Promise<boolean[]> =>
+    Promise.all(all.map((each) => isAdmitted(at, each)));
+  try {
+    return !(await tryAll(trusted)).includes(false) && !(await tryAll(dropped)).includes(true);
+  } catch (error) {
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
+    return false;
+  }
 }
 
 /** Whether this CA signed the certificates that the member presents at its client and peer port. A peer network may be out of reach. */

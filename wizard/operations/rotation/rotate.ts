@@ -42,7 +42,7 @@ import { requireKeyTypeSupport } from './key-type.js';
 import { closeOldConnections, requirePeerDomainRolledOut, waitForReload } from './members.js';
 import { hasCa, type InstallNextCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';
 import { reissueAdHocCertificates, replacePasswordFiles, republishEndDates, setPasswords } from './new-keys.js';
-import { acceptsClientCertificate, issueProbeCertificate, servesCertificatesFromCa } from './probe.js';
+import { admitsExactly, issueProbeCertificate, servesCertificatesFromCa } from './probe.js';
 import { revokeReplacedCas } from './replaced-cas.js';
 import { requireLoadableCa } from './trial.js';
 
@@ -285,11 +285,9 @@ export async function dropCa(options: Workspace): Promise<void> {
   await updateFiles(options);
   const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
   if (dropped.length > 0 && !(await isStopped(plan, dir))) {
-    const [current, ...old] = await probesOf(options, [pkiFolder, ...dropped], now());
-    await waitForReload(options, async (member) => {
-      const accepted = await Promise.all(old.map((probe) => acceptsClientCertificate(member, probe, signal)));
-      return !accepted.includes(true) && current !== undefined && acceptsClientCertificate(member, current, signal);
-    });
+    const current = await probesOf(options, [pkiFolder], now());
+    const old = await probesOf(options, dropped, now());
+    await waitForReload(options, (member) => admitsExactly(options, member, current, old));
     if (revoked.includes(droppedPkiFolder)) await closeOldConnections(options);
     // Until now, the holder of the leaked keys could have changed the passwords.
     if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
@@ -334,10 +332,8 @@ async function probesOf(options: Workspace, folders: readonly string[], now: Dat
 
 /** Waits until every member accepts client certificates of every trusted CA. */
 async function untilAllTrusted(options: RotateOptions): Promise<void> {
-  const { plan, dir, now, signal } = options;
+  const { plan, dir, now } = options;
   if (await isStopped(plan, dir)) return;
   const probes = await probesOf(options, await validOf(options, await trustedCaFolders(dir)), now());
-  await waitForReload(options, async (member) =>
-    (await Promise.all(probes.map((probe) => acceptsClientCertificate(member, probe, signal)))).every(Boolean),
-  );
+  await waitForReload(options, (member) => admitsExactly(options, member, probes));
 }
