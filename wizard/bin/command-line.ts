@@ -118,6 +118,9 @@ async function checkFirstArgument(
 ): Promise<void> {
   const word = findMisreadArgument(command, parser.args);
   if (word === undefined) return;
+  // Without access to give, `invite` rejects such a word itself, with a better hint.
+  const givesAccess = ['role', 'read', 'write', 'readwrite'].some((option) => option in parser.opts());
+  if (command.name === 'invite' && !isSynonym && !givesAccess) return;
   const problem = `${command.name} has no subcommand "${word}"`;
   const help: NextStep = { text: 'for its arguments', command: [...command.name.split(' '), '--help'] };
   if (isSynonym)
@@ -229,7 +232,10 @@ function refuseStrayValues({ words, rest }: Line): void {
   const options = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest;
   const valueAfter = (flag: string): string | undefined => optionValue({ words, rest: options }, flag);
   if (startsWith(words, 'user add') && words.length > 2 && valueAfter('--password') !== undefined)
-    throw usageError('--password takes no value', 'omit the value: the password is generated into the client kit');
+    throw usageError(
+      '--password takes no value',
+      'omit the value: the password is generated into the client kit; to choose one, use --password-stdin',
+    );
   if (/^v?\d/.test(valueAfter('--version') ?? ''))
     throw usageError(
       '--version takes no value',
