@@ -1,16 +1,15 @@
 import { dirname } from 'node:path';
 import { PkiError } from '../errors.js';
 import { modeOf, readBytes, readText } from '../files/read-files.js';
-import { type Certificate, keyMatchesCertificate } from '../x509/certificate.js';
-import { keyFromPem } from '../x509/keys.js';
+import { type Certificate, keyPemMatches } from '../x509/certificate.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
 /** Checks that the key exists, belongs to the certificate, and can only be read by its owner. */
 export async function keyFindings(leaf: Certificate | undefined, path: string): Promise<Finding[]> {
   try {
-    const key = keyFromPem(await readText(path), path);
+    const matches = keyPemMatches(await readText(path), path, leaf);
     const findings = await serverPemFindings(path, 'key');
-    if (leaf !== undefined && !keyMatchesCertificate(key, leaf)) {
+    if (leaf !== undefined && !matches) {
       const hint = 'use the key that was issued with the certificate, or issue a new certificate';
       findings.push(errorFinding(path, 'key-mismatch', 'it is not the key of the certificate', hint));
     }

@@ -3,7 +3,7 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { type KeyType, keyTypeOf, publicKeyDer } from './keys.js';
+import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.js';
 import { checkName, type NameKind, type SubjectName } from './names.js';
 import type { ExtendedUsage } from './profiles.js';
 
@@ -171,6 +171,16 @@ export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | unde
 export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
   const own = publicKeyOf(certificate);
   return own !== undefined && publicKeyDer(own).equals(publicKeyDer(key));
+}
+
+/** Like `keyMatchesCertificate`, for a private key in PEM. False without a certificate. @throws PkiError `key-unreadable` */
+export function keyPemMatches(
+  keyPem: string,
+  where: string,
+  certificate: Pick<Certificate, 'pem'> | undefined,
+): boolean {
+  const key = keyFromPem(keyPem, where);
+  return certificate !== undefined && keyMatchesCertificate(key, certificate);
 }
 
 /** Whether two certificates are for the same public key. */
