@@ -35,15 +35,6 @@ export const changePermission =
     ];
   };
 
-export const changePassword: Advice = (situation) => {
-  const { cluster, dir, operands, apply } = situation;
-  const [name = 'NAME'] = operands;
-  const file = join(dir, kitFiles(name).password);
-  if (cluster.plan?.access.users.some((user) => user.name === name && user.password))
-    return [step(`write the new password to ${file}, or delete that file to have one generated, then run`, apply)];
-  return [editPlanStep(situation, `to generate a password into ${file}, set "password: true" for ${name}`)];
-};
-
 /** Names root's kit only if no user was typed, because the answer may be sent to a colleague. */
 export const useKit: Advice = ({ dir, operands, value, cluster }) => {
   const typed = [...operands, value('--user', '--as') ?? []].flat();
@@ -110,7 +101,7 @@ function permissionOptions(situation: Situation): readonly string[] {
 /** Advice that dropped a typed limit would give permanent access. */
 function typedEndDate({ value }: Situation): string | undefined {
   const days = value('--days');
-  return value('--until', '--expires', '--expires-in', '--ttl', '--for', '--not-after') ?? (days && `${days}d`);
+  return value('--until', '--expires', '--expires-in', '--ttl', '--not-after') ?? (days && `${days}d`);
 }
 
 /** Permissions belong to roles, so this proposes one that is named after the user. */

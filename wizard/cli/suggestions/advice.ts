@@ -6,7 +6,6 @@ import { planFile } from '../../workspace/layout.js';
 import { passwordVariable } from '../given-secrets.js';
 import {
   changeEndDate,
-  changePassword,
   changePermission,
   explainAccess,
   exportKit,
@@ -181,8 +180,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['role grant-permission, role grant …, role grant --prefix, role update, role edit', changePermission('grant')],
   ['role revoke-permission, role revoke …, role revoke --prefix', changePermission('revoke')],
   ['grant, access grant, user grant …, user grant --role, user update, user edit', grantRole],
-  ['user grant --read, user grant --write, user grant --readwrite, user grant --prefix', grantThroughRole],
-  ['user revoke --read, user revoke --write, user revoke --readwrite', revokeRole],
+  ['user grant --prefix', grantThroughRole],
   ['extend, user extend, user expire, user renew --expires, user renew --until', changeEndDate],
   ['user renew --ttl, user renew --validity', all(renewFor, changeEndDate)],
   ['role assign, role bind, create rolebinding', run('to grant a role', 'user grant USER ROLE')],
@@ -201,8 +199,6 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
       ),
     ],
   ],
-  ['passwd, user passwd, user password', changePassword],
-  ['user add --new-user-password', say('--password takes no value: the password is generated into the client kit')],
   ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
   ['user add --ttl, user add --days, user add --not-after, user grant --ttl, user grant --for', limitAccess],
   ['user approve --days, user approve --not-after', limitAccess],

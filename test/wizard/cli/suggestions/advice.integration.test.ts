@@ -115,7 +115,6 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
     /user add ann --read \/b\/ --read \/c\/ --readwrite \/a\/ --until 30d /,
   ],
   ['local', 'user extend bea --expires 60d', /user grant bea notes --until 60d /],
-  ['local', 'user revoke bea --write /notes/', /role revoke notes --write \/notes\/ /],
   ['local', 'user update bea --remove-role notes', /^.*user revoke bea notes --dir DIR$/],
   ['local', 'who-can write /a', /access matrix/],
   ['none', 'matrix', /\nto .*: quorate access matrix --help/],
