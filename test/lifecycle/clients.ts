@@ -59,6 +59,11 @@ export class Clients {
     const folder = this.newFolder(user);
     await cp(join(this.#dir, 'users', user), folder, { recursive: true });
     this.use({ user, folder, invited: false });
+    await this.receivePassword(user);
+  }
+
+  async receivePassword(user: string): Promise<void> {
+    const folder = join(this.#dir, 'users', user);
     const password = (await readFile(join(folder, `${user}.password`), 'utf8').catch(() => '')).trim();
     if (password === '' || this.passwords.some((each) => each.password === password)) return;
     this.#endPasswords(user);

@@ -39,7 +39,7 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'access changes while a member is down, and only that member survives',
       text: `etcd 3: add-user cy writer password kill@25; old-plan; stop-host m3; remove-user cy kill@6; change-role revoke;
         lose-majority m3; set-permission readwrite deploy; set-role ann reader access-apply; stop-host m1; remove-role;
-        lose-majority m1; lose-all; add-role read; add-user cy editor password; revoke cy key-compromise`,
+        lose-majority m1; lose-all; add-role read; add-user cy editor password; passwd cy; revoke cy key-compromise`,
     },
     {
       title: 'maintenance and a CA rotation',

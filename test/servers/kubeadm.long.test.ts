@@ -80,7 +80,8 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
 
   t.regex((await quorate('bootstrap')).stderr, /would be locked out: kube-apiserver-etcd-client/);
   await done('user', 'add', 'kube-apiserver-etcd-client', '--role', 'root');
-  t.deepEqual(await whileWriting(node, () => done('bootstrap', '--yes')), []);
+  const lockOut = ['--lock-out', 'kube-etcd-healthcheck-client'];
+  t.deepEqual(await whileWriting(node, () => done('bootstrap', '--yes', ...lockOut)), []);
   await node.restartApiServer();
   await node.shell('kubectl create configmap last');
   const { code, stdout } = await quorate('doctor');

@@ -153,7 +153,7 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
 serial('a takeover installs the portal for an invitation that was created before it', async (t) => {
   const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
   await admin.done('user', 'add', 'app', '--readwrite', '/app/');
-  await admin.done('bootstrap', '--yes');
+  await admin.done('bootstrap', '--yes', '--lock-out', 'admin');
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.is(invited.code, 0, invited.stderr);
   const { terminal, code } = JSON.parse(invited.stdout);

@@ -79,6 +79,7 @@ const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>
   'user grant': async () => (await import('../cli/commands/user/grant.js')).userGrantCommand,
   'user revoke': async () => (await import('../cli/commands/user/grant.js')).userRevokeCommand,
   'user remove': async () => (await import('../cli/commands/user/remove.js')).userRemoveCommand,
+  'user passwd': async () => (await import('../cli/commands/user/passwd.js')).userPasswdCommand,
   'user list': async () => (await import('../cli/commands/user/list.js')).userListCommand,
   'user show': async () => (await import('../cli/commands/user/show.js')).userShowCommand,
   'user renew': async () => (await import('../cli/commands/user/renew.js')).userRenewCommand,

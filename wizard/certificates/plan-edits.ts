@@ -1,7 +1,8 @@
 // A line in the plan that the CA can't issue a certificate for would make every later `apply` fail.
 
+import { command } from '../errors/hints.js';
 import { join } from 'node:path';
-import { authorityState, certificatesOf, permitsName } from '#pki';
+import { authorityState, canSignAuthorities, certificatesOf, permitsName } from '#pki';
 import { requirePeerDomainKept } from '../artifacts/members.js';
 import { WizardError } from '../errors/errors.js';
 import type { Plan } from '../plan/plan.js';
@@ -19,12 +20,18 @@ export async function requireIssuable(dir: string, next: Plan): Promise<void> {
   await requirePeerDomainKept(next, dir);
   const conflicts = findPlanConflicts(next, dir, ca);
   if (conflicts.length === 0) return;
-  const existing = findPlanConflicts(await previewPlanEdit(dir, (text) => text), dir, ca);
+  const before = await previewPlanEdit(dir, (text) => text);
+  const existing = findPlanConflicts(before, dir, ca);
   const added = conflicts.filter((conflict) => !existing.includes(conflict));
-  if (added.length > 0)
-    throw new WizardError('answer-refused', `${added.join('; ')}; nothing was changed`, {
-      hint: 'use addresses that the CA allows and user names without dots, or rotate to a CA without this limit: quorate cert rotate-ca --help',
-    });
+  if (added.length === 0) return;
+  const addsPortal = before.portal === undefined && next.portal !== undefined;
+  const remedy =
+    addsPortal && !canSignAuthorities(ca)
+      ? `hand out a kit from ${command('user add NAME --role ROLE')} instead`
+      : 'use addresses that the CA allows and user names without dots';
+  throw new WizardError('answer-refused', `${added.join('; ')}; nothing was changed`, {
+    hint: `${remedy}, or rotate to a CA without this limit: quorate cert rotate-ca --help`,
+  });
 }
 
 /** True if DIR has no CA yet. */

@@ -42,6 +42,19 @@ async function importCa(world: World): Promise<void> {
   await runCommand(world, ['apply'], { refusal: 'no', scope: /^(user|role) root$/ });
 }
 
+/** `--yes` alone must not lock out the certificate of the adoption. @returns the option that does */
+async function decideLockout(world: World): Promise<readonly string[]> {
+  const { operator, store, users, cluster } = world;
+  const client = world.sharingClient();
+  if (client === undefined || cluster.setup.auth !== 'off' || store.authIsOn || users.has(client.user)) return [];
+  if ((await world.revokedClients()).includes(client)) return [];
+  const { killAt } = operator;
+  operator.killAt = undefined;
+  await runCommand(world, ['bootstrap', '--yes'], { refusal: 'must' });
+  operator.killAt = killAt;
+  return ['--lock-out', client.user];
+}
+
 export const clusterOperations = {
   adopt: {
     choices: ({ count }) => (count('adopt') === 0 ? [[]] : []),
@@ -67,13 +80,13 @@ export const clusterOperations = {
       const wasOn = world.store.authIsOn;
       const ignoresNames = world.cluster.flags.certificates !== 'required';
       const hasReason = ignoresNames || !world.hasCaKey || world.silent().length > 0;
-      const report = await runCommand(world, ['bootstrap', '--yes'], {
+      const report = await runCommand(world, ['bootstrap', '--yes', ...(await decideLockout(world))], {
         refusal: ignoresNames && !wasOn ? 'must' : hasReason ? 'may' : 'no',
         scope: /^(auth|user root|role root)$/,
       });
       if (report === undefined) return undefined;
       if (!world.store.authIsOn) throw new Violation('honesty', 'bootstrap succeeds, but auth is off');
-      const printed = [...report.messages.matchAll(/^to undo it: (etcdctl .*)$/gm)].at(-1)?.[1];
+      const printed = [...report.messages.matchAll(/^to undo it: (.*etcdctl .*)$/gm)].at(-1)?.[1];
       if (!wasOn && printed === undefined) throw new Violation('hints', 'bootstrap does not say how to undo it');
       world.undoLine = printed ?? world.undoLine;
       return { report, confirms: wasOn ? undefined : 'root-signs-in' };

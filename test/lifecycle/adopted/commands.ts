@@ -24,6 +24,8 @@ export interface Report {
   /** Its messages, including those of a run that was killed. */
   readonly messages: string;
   readonly verifications: readonly Verification[];
+  /** Its result, as JSON. */
+  readonly stdout: string;
 }
 
 export interface Expectation {
@@ -89,7 +91,7 @@ export async function runCommand(
     if (refusal === 'must') throw new Violation('honesty', `${command} has to be refused, but exits with ${code}`);
     const others = changes.filter((change) => scope?.test(change) !== true);
     if (others.length > 0) throw new Violation('scope', `${command} has changed ${others.join(', ')}`);
-    return { command, code, messages: stderr, verifications };
+    return { command, code, messages: stderr, verifications, stdout: output.stdout };
   }
   if ((await readPlan(world)) !== planBefore) changes.push('the plan');
   if ((await world.revokedClients()).length !== revokedBefore.length) changes.push('the CRL');

@@ -18,11 +18,18 @@ function pairsIn(setup: Setup): string[] {
 
 const allPairs = [...new Set(possibleSetups.flatMap(pairsIn))];
 
-test('the only pairs of choices that are not possible are those where etcd ignores the common names that sign in', (t) => {
-  // Three choices with three values, and three with two.
-  t.is(allPairs.length, 3 * 3 * 3 + 9 * 3 * 2 + 3 * 2 * 2 - 2);
-  t.false(allPairs.includes('certificates=trusted auth=certificate'));
-  t.false(allPairs.includes('certificates=ignored auth=certificate'));
+test('the only pairs of choices that are not possible are those with which the application could not sign in', (t) => {
+  const impossible = [
+    'certificates=trusted auth=certificate',
+    'certificates=ignored auth=certificate',
+    'auth=off identity=host',
+    'auth=certificate identity=host',
+    'ca=separate identity=member',
+    'identity=host client=http',
+  ];
+  // Four choices with three values, and three with two.
+  t.is(allPairs.length, 6 * 3 * 3 + 12 * 3 * 2 + 3 * 2 * 2 - impossible.length);
+  for (const pair of impossible) t.false(allPairs.includes(pair), pair);
 });
 
 for (const [kind, sequences] of Object.entries({ written, random: sample })) {

@@ -119,7 +119,7 @@ export class HandMadeCluster {
   }
 
   async #createFiles(): Promise<void> {
-    const { ca, key, auth, client } = this.setup;
+    const { ca, key, auth, identity, client } = this.setup;
     const vault = (name: string): string => join(this.#folder, 'vault', name);
     const parent = ca === 'issuing' ? await Authority.create(vault('root'), 'Company Root') : undefined;
     const clients = await Authority.create(vault('clients'), 'Hand-made CA', parent);
@@ -128,21 +128,32 @@ export class HandMadeCluster {
     await copyFile(servers.certificate, this.serverCa);
     await copyFile(clients.certificate, this.clientCa.certificate);
     if (key === 'held') await copyFile(clients.key, this.clientCa.key);
-    await servers.issue(join(this.pki, 'server'), '/CN=etcd-server', extensions.server);
+    await servers.issue(
+      join(this.pki, 'server'),
+      identity === 'member' ? '/CN=app' : '/CN=etcd-server',
+      extensions.server,
+    );
+    const appName = identity === 'host' ? '/CN=host1' : '/CN=app';
     const subjects = {
       admin: auth === 'password' ? '/CN=admin' : '/CN=root',
       // With auth on, the gateway rejects a certificate that has a common name.
-      app: client === 'http' && auth !== 'off' ? '/O=app' : '/CN=app',
+      app: client === 'http' && auth !== 'off' ? '/O=app' : appName,
       ...(this.retired !== undefined && { retired: '/CN=retired' }),
     };
     for (const [name, subject] of Object.entries(subjects)) {
-      await clients.issue(join(this.pki, name), subject, extensions.client);
-      const home = join(this.#folder, 'home', name);
-      await mkdir(home, { recursive: true });
-      for (const file of ['ca.crt', `${name}.crt`, `${name}.key`])
-        await copyFile(join(this.pki, file), join(home, file));
+      const isShared = name === 'app' && identity === 'member';
+      if (!isShared) await clients.issue(join(this.pki, name), subject, extensions.client);
+      await this.#handOut(isShared ? 'server' : name, name);
     }
     if (this.retired !== undefined) await clients.revoke(join(this.pki, 'retired'), this.crlFile);
+  }
+
+  async #handOut(source: string, name: string): Promise<void> {
+    const { ca, certificate, key } = this.#credentials(name, undefined);
+    await mkdir(join(this.#folder, 'home', name), { recursive: true });
+    await copyFile(this.serverCa, ca);
+    await copyFile(join(this.pki, `${source}.crt`), certificate);
+    await copyFile(join(this.pki, `${source}.key`), key);
   }
 
   async #fill(): Promise<void> {
@@ -172,13 +183,15 @@ export class HandMadeCluster {
 
   /** The command with which its administrator adopts it. With separate CAs, `cert ca-import` has to follow. */
   adoption(): { readonly args: readonly string[]; readonly environment: NodeJS.ProcessEnv } {
-    const { auth, ca, key } = this.setup;
+    const { auth, ca, key, identity } = this.setup;
     const { certificates } = this.flags;
     const givesKey = key === 'held' && ca !== 'separate';
-    const givesCertificate = !givesKey && (certificates !== 'ignored' || ca === 'separate');
+    const isShared = identity === 'member' && auth === 'off';
+    const givesCertificate = isShared || (!givesKey && (certificates !== 'ignored' || ca === 'separate'));
+    const files = join(this.pki, isShared ? 'server' : 'admin');
     const args = ['adopt', '--endpoints', this.endpoints.join(','), '--cacert', this.serverCa];
     if (givesKey) args.push('--ca-key', this.clientCa.key);
-    if (givesCertificate) args.push('--cert', join(this.pki, 'admin.crt'), '--key', join(this.pki, 'admin.key'));
+    if (givesCertificate) args.push('--cert', `${files}.crt`, '--key', `${files}.key`);
     if (auth === 'password') args.push('--user', 'root');
     return { args, environment: auth === 'password' ? { QUORATE_PASSWORD: rootPassword } : {} };
   }

@@ -9,6 +9,8 @@ export const setupChoices = {
   ca: ['root', 'issuing', 'separate'],
   /** Whether the administrator has the key of the clients' CA at the adoption. */
   key: ['held', 'missing'],
+  /** The application's certificate. `member`: the one that members present. `host`: its common name is not the user. */
+  identity: ['own', 'member', 'host'],
   /** The protocol of the application. */
   client: ['grpc', 'http'],
 } as const;
@@ -27,11 +29,16 @@ export const defaultSetup: Setup = {
   crl: 'none',
   ca: 'root',
   key: 'held',
+  identity: 'own',
   client: 'grpc',
 };
 
 /** Whether the application can use such an etcd. */
-export function isPossibleSetup({ certificates, auth, ca, client }: Setup): boolean {
+export function isPossibleSetup({ certificates, auth, ca, identity, client }: Setup): boolean {
+  if (identity === 'host' && auth !== 'password') return false;
+  if (identity === 'member' && ca === 'separate') return false;
+  // With auth on, the gateway rejects a certificate that has a common name.
+  if (identity !== 'own' && client === 'http' && auth !== 'off') return false;
   // Without --client-cert-auth, etcd ignores common names.
   if (auth === 'certificate' && certificates !== 'required') return false;
   // The HTTP gateway connects to its own member with the server's certificate, which the clients' CA has not signed.

@@ -1,9 +1,11 @@
 // Giving and ending access.
+import { describeResponse, etcdctlWithRetries } from '../etcdctl.js';
 import type { Args } from '../operations/operation.js';
 import { Violation } from '../violation.js';
 import type { Effect } from './claims.js';
 import { type Client, sharedPrefix } from './clients.js';
 import { type Expectation, runCommand } from './commands.js';
+import { thisMachine } from './hand-made.js';
 import { afterAdoption, type History, hasCaKey, type Operation, rarely } from './operation.js';
 import type { World } from './world.js';
 
@@ -29,8 +31,9 @@ async function mightReadmit(world: World, name: string): Promise<boolean> {
   const revoked = await world.revokedClients();
   const ended = world.clientsOf(name).filter((client) => client.isRemoved || revoked.includes(client));
   if (ended.some((client) => !revoked.includes(client))) return true;
-  // The existing HTTP client's certificate has no common name, so Quorate can't know that its user had no other.
-  const isNameless = ({ origin, protocol }: Client): boolean => origin === 'existing' && protocol === 'http';
+  // If the existing client's certificate does not name its user, Quorate can't know that the user had no other.
+  const isNameless = ({ origin, protocol }: Client): boolean =>
+    origin === 'existing' && (protocol === 'http' || world.cluster.setup.identity === 'host');
   if (world.cluster.setup.auth !== 'off' && ended.some((client) => client.isRemoved && isNameless(client))) return true;
   return ended.length > 0 && !(await world.enforcesAllRevocations());
 }
@@ -117,8 +120,9 @@ async function revokeCertificate(world: World, [target = '', reason]: Args): Pro
   const { flags } = world.cluster;
   const isEnforced = flags.readsCrl && (await world.enforcesAllRevocations());
   const effect = { report, ends, confirms: isEnforced ? 'certificate-rejected' : undefined };
-  // A certificate without a common name belongs to no user.
-  const isOfUser = !isFile || world.cluster.setup.client === 'grpc' || world.cluster.setup.auth === 'off';
+  // A certificate without a common name, or with a host's, belongs to no user.
+  const { identity, client, auth } = world.cluster.setup;
+  const isOfUser = !isFile || (identity !== 'host' && (client === 'grpc' || auth === 'off'));
   if (reason !== undefined && isOfUser) await replacePasswords(world, name, effect);
   return effect;
 }
@@ -142,9 +146,16 @@ async function removeUser(world: World, [name = '']: Args): Promise<Effect | und
     refusal: mayRefuseIf(!exists || !world.hasCaKey),
     scope: new RegExp(`^(user ${name}|role ${name}-.*)$`),
   });
-  if (report === undefined || !exists) return undefined;
+  if (report === undefined) return undefined;
+  const sharing = world.sharingClient();
+  const may = world.clientsOf(name).filter((client) => client !== sharing);
+  await checkRevoked(world, before, { must: kitsOf(world, name), may });
+  if (!exists) {
+    // The certificate was kept, so its name is held.
+    if (sharing?.user === name) sharing.isRemoved = true;
+    return undefined;
+  }
   const ends = world.clientsOf(name).filter(({ isRemoved }) => !isRemoved);
-  await checkRevoked(world, before, { must: kitsOf(world, name), may: world.clientsOf(name) });
   world.users.delete(name);
   for (const client of ends) {
     client.isRemoved = true;
@@ -153,6 +164,30 @@ async function removeUser(world: World, [name = '']: Args): Promise<Effect | und
   if (world.store.authIsOn && report.code !== 0)
     throw new Violation('honesty', `${report.command} exits with ${report.code}, although auth is on`);
   return { report, ends, confirms: world.store.authIsOn ? 'user-removed' : undefined };
+}
+
+async function checkLogin({ cluster }: World, name: string, login: string): Promise<void> {
+  const credentials = { ...cluster.admin, endpoints: cluster.responding(), login };
+  const response = await etcdctlWithRetries(thisMachine, credentials, ['put', `/${name}/tried`, 'x']);
+  if (response.outcome !== 'allowed')
+    throw new Violation('access', `the new password of ${name} is ${describeResponse(response)}`);
+}
+
+/** Clients that use a password get the new one, unless their access was ended. */
+async function changePassword(world: World, [name = '']: Args): Promise<Effect | undefined> {
+  const before = await world.loginInKit(name);
+  const report = await runCommand(world, ['user', 'passwd', name], { refusal: world.users.has(name) ? 'no' : 'must' });
+  if (report === undefined) return undefined;
+  const login = (await world.loginInKit(name)) ?? `${name}:${JSON.parse(report.stdout).password}`;
+  await checkLogin(world, name, login);
+  if (before !== undefined) world.endedLogins.add(before);
+  const revoked = await world.revokedClients();
+  for (const client of world.clientsOf(name)) {
+    if (client.credentials.login === undefined) continue;
+    world.endedLogins.add(client.credentials.login);
+    if (!client.isRemoved && !revoked.includes(client)) client.credentials = { ...client.credentials, login };
+  }
+  return { report, confirms: world.store.authIsOn ? 'password-works' : undefined };
 }
 
 export const userOperations = {
@@ -184,5 +219,6 @@ export const userOperations = {
     weight: (history, [name = '']) => ifUserExists(history.count('revoke-cert', name) > 0 ? 3 : 0.5)(history, [name]),
     run: renew,
   },
+  passwd: { choices: eachName(), weight: ifUserExists(1.2), run: changePassword },
   remove: { choices: eachName(), weight: ifUserExists(1.5), run: removeUser },
 } satisfies Record<string, Operation>;

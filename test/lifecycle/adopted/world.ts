@@ -97,6 +97,11 @@ export class World {
 
   clientsOf = (user: string): Client[] => this.clients.filter((client) => client.user === user);
 
+  /** The existing client, if it uses the members' certificate. */
+  sharingClient(): Client | undefined {
+    return this.cluster.setup.identity === 'member' ? this.clients[0] : undefined;
+  }
+
   /** The clients whose certificates are in Quorate's CRL. */
   async revokedClients(): Promise<Client[]> {
     const serials = await revokedIn(this.crlFile);

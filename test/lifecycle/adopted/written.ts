@@ -74,4 +74,28 @@ export const longSequences: readonly WrittenSequence[] = [
     title: 'a bootstrap that is killed and then refused leaves nothing behind',
     text: 'adopted 1 certificates=trusted: adopt; bootstrap kill@17; bootstrap kill@21; bootstrap kill@23',
   },
+  {
+    title: "the members' certificate is locked out only by name, and is not revoked with its user",
+    text: 'adopted 1 certificates=trusted identity=member client=http: adopt; require-certificates; bootstrap; undo; add app; remove app; add app',
+  },
+  {
+    title: "the members' certificate is kept while a member is down",
+    text: 'adopted 3 auth=certificate crl=own ca=issuing identity=member: adopt; down 0; passwd app; remove app; copy-crl',
+  },
+  {
+    title: "a client with the members' certificate gets a new password without the key of the CA",
+    text: 'adopted 1 certificates=ignored auth=password key=missing identity=member: adopt; passwd app; remove app; ca-import; add app',
+  },
+  {
+    title: "a host's revoked certificate is reported while it works with a password",
+    text: 'adopted 1 certificates=trusted auth=password identity=host: adopt; passwd app; revoke-cert existing compromised; read-crl',
+  },
+  {
+    title: "a password that is used with a host's certificate is replaced, also after a leak",
+    text: 'adopted 1 auth=password crl=own ca=issuing identity=host: adopt; passwd app; revoke-cert app compromised; revoke-cert existing',
+  },
+  {
+    title: 'a user who had only a password is removed and added again',
+    text: 'adopted 1 certificates=ignored auth=password ca=separate key=missing identity=host: adopt; ca-import; remove app; add app; passwd app',
+  },
 ];

@@ -13,6 +13,9 @@ export const withoutUser = (model: Model, name: string): Model => ({
   copy: 'old',
 });
 
+const hasValidKit = ({ owner, invited, revoked }: Model['users'][string]): boolean =>
+  owner === undefined && !invited && !revoked;
+
 /** The two ways in which an edited plan reaches the store. */
 const ways = ['access-apply', 'deploy'];
 
@@ -41,6 +44,17 @@ export const userOperations = {
         '--yes',
       ]);
       await clients.receiveKit(name);
+    },
+  },
+
+  passwd: {
+    weight: 2,
+    duringOutage: 'takes-effect',
+    choices: (model) => when(hasCommands(model), combine(usersWhere(model, hasValidKit))),
+    next: (model, [name = '']) => withUser(model, name, {}),
+    async run({ operator, clients }, [name = '']) {
+      await operator.complete(['user', 'passwd', name]);
+      await clients.receivePassword(name);
     },
   },
 

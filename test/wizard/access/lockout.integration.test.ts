@@ -39,7 +39,7 @@ judge('etcd', 'etcdctl', 'openssl').test(
     t.is(refused.code, 1);
     for (const name of ['etcd-client', 'backup-job'])
       t.regex(refused.stderr, new RegExp(`would be locked out: ${name} \\(`));
-    t.regex(refused.stderr, /gets no user, as a member needs none: server /);
+    t.regex(refused.stderr, /would be locked out: server .*a member presents it/);
     t.regex(refused.stderr, /keeps access over gRPC: root /);
     t.regex(refused.stderr, /client of the HTTP API.* is locked out unless/);
     t.regex(refused.stderr, /Kubernetes uses this store/);

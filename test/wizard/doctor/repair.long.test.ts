@@ -1,5 +1,7 @@
 // Hand-made certificates: doctor names the cause, and its hints work as printed.
 
+import { examine, problemsOf } from './settings/examine.js';
+import { writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { serverCertificateRepairSteps } from '../../../wizard/certificates/verify/repair.js';
 import { appliedCluster } from '../../support/local-cluster.js';
@@ -32,6 +34,7 @@ async function follow(t: ExecutionContext, { folder }: Tutorial, output: string,
   const [, line = 'false'] = new RegExp(`${label}[^]*?next: .*?: (.*)`).exec(output) ?? [];
   const { code, stderr } = await runHint(line, folder);
   t.is(code, 0, output + stderr);
+  t.notRegex(stderr, /--cacert \S*pki\/ca\.crt/, 'that folder is temporary');
 }
 
 for (const [title, words] of [
@@ -201,4 +204,36 @@ test("a user's revoked certificate is a note with both choices, and root's is an
   await cluster.run(['down']);
   await cluster.run(['cert', 'revoke', 'root', '--yes']);
   t.regex((await cluster.run(['doctor'])).stdout, /^error .*root\.crt.*revoked/m);
+});
+
+test('the hint for a certificate that was never created issues one', async (t) => {
+  const site = await tutorial(t, 'rm server.crt server.key');
+  await follow(t, site, (await runHere(['doctor', site.unit])).stdout, 'error \\S*server.crt');
+  await site.run('cp new-*/*.crt server.crt; cp new-*/*.key server.key');
+  await site.start();
+  t.true(await site.works());
+});
+
+test('a key in place of the CA is reported for that flag', async (t) => {
+  const { unit } = await tutorial(t, 'cp ca.key ca.crt');
+  t.regex((await runHere(['doctor', unit])).stdout, /CA of --trusted-ca-file: [^]*?next: .*CA's certificate/);
+});
+
+test('a script is compared with the only member, which advertises no address', async (t) => {
+  const site = await tutorial(t, 'leaf server ca db subjectAltName=IP:192.0.2.7; mkdir again; cd again; ca ca');
+  const options = site.options('again/ca.crt').join(' ').replace('127.0.0.1', '192.0.2.7');
+  await writeFile(site.at('client.sh'), `etcdctl ${options} get a\n`);
+  t.true(errorsOf(await doctor(site.unit, site.at('client.sh'))).includes('wrong-authority'));
+});
+
+test("another tool's expired client certificate is left to that tool", async (t) => {
+  const { at } = await tutorial(t, `leaf client ca app ${forClient} 1`);
+  const { stdout } = await runHere(['cert', 'verify', at('client.crt'), '--ca', at('ca.crt')], 2);
+  t.regex(stdout, /the tool that issued it/);
+  t.notRegex(stdout, /cert renew/);
+});
+
+test('a comment after a value in an environment file is reported', async (t) => {
+  t.deepEqual(problemsOf(await examine(t, 'ETCD_NAME=node1 # note\n')), ['comment-in-value']);
+  t.deepEqual(problemsOf(await examine(t, '# note\nETCD_NAME=node#1\n')), []);
 });

@@ -1,7 +1,7 @@
 // Verifies a certificate that another tool has created. No plan says what it is for, or which files belong to it.
 
 import { basename } from 'node:path';
-import { type Certificate, inspectCertificate, isSignedBy, readCertificates } from '#pki';
+import { type Certificate, type Finding, inspectCertificate, isSignedBy, readCertificates } from '#pki';
 import { command } from '../../errors/hints.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import { isIpAddress } from '../../plan/address.js';
@@ -40,6 +40,12 @@ function skippedChecksOf(
   return skipped;
 }
 
+/** `cert renew` knows only the certificates in DIR. */
+const withForeignRenewalHint = (finding: Finding): Finding =>
+  finding.code === 'expired' || finding.code === 'expires-soon'
+    ? { ...finding, hint: 'renew it with the tool that issued it' }
+    : finding;
+
 export async function verifyForeignCertificate(
   subject: VerifyTarget,
   known: RevocationSources,
@@ -51,7 +57,8 @@ export async function verifyForeignCertificate(
   const key = subject.key === undefined || isReadDenied(subject.key) ? undefined : subject.key;
   const profile = leaf && guessProfile(leaf, certificate);
   const guessed = profile !== undefined && leaf?.extendedUsages.length === 0 ? { use: profile } : {};
-  const found = await inspectCertificate({ ...subject, ...known, ...guessed, key, now });
+  const inspected = await inspectCertificate({ ...subject, ...known, ...guessed, key, now });
+  const found = inspected.map(withForeignRenewalHint);
   const files = key === undefined ? undefined : { certificate, key };
   const findings =
     profile === undefined ? found : await withRepairHints(found, { hosts: [], ca, dir, profile, current: leaf, files });

@@ -85,6 +85,8 @@ function issueStep(repair: CertificateRepair, importArgs: readonly string[] | un
   const quorate = (...words: readonly string[]): string =>
     importArgs === undefined ? renderCommand(words) : `${commandWithoutDir(words)} --dir ${work}`;
   const issue = ['cert', 'issue', profile, ...names];
+  // Its messages would name the copy of the CA in the temporary DIR.
+  const silence = importArgs === undefined ? '' : ' --json >/dev/null';
   const inWorkFolder = (...lines: readonly string[]): string => {
     const imports = importArgs === undefined ? [] : [quorate('cert', 'ca-import', ...importArgs)];
     return ['work=$(mktemp -d)', ...imports, ...lines, `rm -r ${work}`].join(' && ');
@@ -94,7 +96,7 @@ function issueStep(repair: CertificateRepair, importArgs: readonly string[] | un
     const line = quorate(...issue, '--out', out);
     return {
       text: `issue a certificate, add any other names that clients use, and install the two files in ${out} as the member's certificate and key`,
-      shell: importArgs === undefined ? line : inWorkFolder(line),
+      shell: importArgs === undefined ? line : `${inWorkFolder(line + silence)} && ls ${quoteShellIfNeeded(out)}`,
     };
   }
   const subject = quoteShellIfNeeded(`/CN=${name}`);
@@ -103,9 +105,9 @@ function issueStep(repair: CertificateRepair, importArgs: readonly string[] | un
     text: 'issue it again for the same key, and add any other names that clients use',
     shell: inWorkFolder(
       `openssl req -new -key ${quoteShellIfNeeded(files.key)} -subj ${subject} -out ${work}/csr`,
-      `${quorate(...issue)} --csr ${work}/csr --out ${work}`,
+      `${quorate(...issue)} --csr ${work}/csr --out ${work}${silence}`,
       // Unlike mv, this keeps the owner and the mode.
-      `cp ${work}/${issued} ${quoteShellIfNeeded(files.certificate)}`,
+      `cp -v ${work}/${issued} ${quoteShellIfNeeded(files.certificate)}`,
     ),
   };
 }
@@ -136,13 +138,23 @@ export async function serverCertificateRepairSteps(repair: CertificateRepair): P
 const nameCodes: readonly FindingCode[] = ['no-names', 'names-missing'];
 const repairedCodes: readonly FindingCode[] = [...nameCodes, 'no-usages', 'same-subject', 'expired', 'weak-signature'];
 
+/** Tutorials name files in their units that none of their steps creates. */
+async function withCreationHint(findings: readonly Finding[], repair: CertificateRepair): Promise<Finding[]> {
+  const step = await findIssueStep({ ...repair, files: undefined });
+  const creation = step === undefined ? 'have its CA issue it' : renderHint([step]);
+  const hint = `check the path; if it was never created, ${creation}`;
+  return findings.map((each) => (each.code === 'certificate-missing' ? { ...each, hint } : each));
+}
+
 /** Gives the same commands to all findings that a new certificate resolves. */
 export async function withRepairHints(findings: readonly Finding[], repair: CertificateRepair): Promise<Finding[]> {
   const { dir, files } = repair;
   // `apply` and `cert renew` repair the certificates of the plan.
   const isPlanned =
     dir !== undefined && files !== undefined && resolve(files.certificate).startsWith(join(dir, 'members/'));
-  if (isPlanned || !findings.some(({ code }) => repairedCodes.includes(code))) return [...findings];
+  if (isPlanned) return [...findings];
+  if (findings.some(({ code }) => code === 'certificate-missing')) return withCreationHint(findings, repair);
+  if (!findings.some(({ code }) => repairedCodes.includes(code))) return [...findings];
   const needsNewKey = findings.some(({ code }) => code === 'weak-key' || code === 'revoked');
   const step = await findIssueStep(needsNewKey ? { ...repair, files: undefined } : repair);
   const codes = step === undefined ? nameCodes : repairedCodes;

@@ -49,7 +49,7 @@ async function apiServerFindings(
   return [
     ...findings,
     ...(await certificateFindings(
-      { flag: 'etcd-certfile', use: 'client', certificate, key, ca },
+      { flag: 'etcd-certfile', caFlag: 'etcd-cafile', use: 'client', certificate, key, ca },
       launch,
       files,
       options,

@@ -42,8 +42,16 @@ class SettingsReader {
   #set(name: string, { type }: EtcdFlag, text: string, source: string): void {
     const { value, expected } = parseFlagValue(name, type, text);
     if (expected !== undefined) this.#refuse(`${source} has the invalid value ${quoteValue(text)}`, `use ${expected}`);
+    else if (/\s#/.test(text)) this.#warnOfComment(source, text);
     if (value === '') this.settings.delete(name);
     else this.settings.set(name, value);
+  }
+
+  /** In units and environment files, `#` begins a comment only at the start of a line. */
+  #warnOfComment(source: string, text: string): void {
+    const what = `${source} has the value ${quoteValue(text)}`;
+    const hint = 'move the comment to a line of its own';
+    this.findings.push(doctorWarningFinding('comment-in-value', this.#launch.where, what, hint));
   }
 
   /** By the rules of Go's `flag` package: one dash or two, and booleans only take a value after `=`. */

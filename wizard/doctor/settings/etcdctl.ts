@@ -111,6 +111,14 @@ async function connectionFindings(launch: ProcessLaunch, endpoint: MemberUrl, me
 const hasKnownListeners = (member: ConfiguredMember): boolean =>
   !member.launch.image && member.gaps.length === 0 && listenUrls(member, '').every(({ text }) => isResolved(text));
 
+function membersAt(endpoint: MemberUrl, members: readonly ConfiguredMember[]): readonly ConfiguredMember[] {
+  return members.filter((member) => {
+    const hosts = urlsOf(member, 'advertise-client-urls', 'listen-client-urls').map(({ host }) => host);
+    const isAnywhere = hosts.some(isUnspecified) && hosts.every((host) => isUnspecified(host) || isLoopback(host));
+    return isLoopback(endpoint.host) || hosts.includes(endpoint.host) || (isAnywhere && members.length === 1);
+  });
+}
+
 export async function etcdctlFindings(
   launch: ProcessLaunch,
   members: readonly ConfiguredMember[],
@@ -125,11 +133,7 @@ export async function etcdctlFindings(
   if (!isKnown) return skipped(launch, 'its arguments are only known when it runs');
   const findings: DoctorFinding[] = [];
   for (const endpoint of endpoints.split(',').map((url) => parseUrl('endpoints', url))) {
-    const [member, ...others] = members.filter(
-      (each) =>
-        isLoopback(endpoint.host) ||
-        urlsOf(each, 'advertise-client-urls', 'listen-client-urls').some(({ host }) => host === endpoint.host),
-    );
+    const [member, ...others] = membersAt(endpoint, members);
     if (member === undefined || others.length > 0)
       findings.push(...skipped(launch, `${endpoint.text} is not the address of exactly one member`));
     else if (!hasKnownListeners(member))

@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import {
   type Certificate,
   type CertificateUse,
+  type Finding,
   inspectCertificate,
   PkiError,
   pathExists,
@@ -38,6 +39,7 @@ import { isResolved } from './values.js';
 /** A certificate as a command line names it. */
 export interface ConfiguredCertificate {
   readonly flag: string;
+  readonly caFlag: string;
   readonly use: CertificateUse;
   readonly certificate: string;
   readonly key: string | undefined;
@@ -128,13 +130,20 @@ async function inspectLocalCertificate(
       found = await withRepairHints(found, { hosts: names ?? [], ca: signer, dir, profile: use, current, files });
   }
   // Additional names in the certificate may be for other purposes.
-  const findings = found.filter(({ code }) => code !== 'names-surplus');
+  const findings = found.filter(({ code }) => code !== 'names-surplus' && code !== 'authority-unreadable');
   const title = `certificate of --${flag}`;
   const what = `${title}: signed by ${separateCa}, which is separate from the CA of clients`;
   return [
     ...toDoctorFindings([{ title, where: certificate, findings }]),
+    ...unreadableCaFindings(local, found),
     ...(separateCa !== undefined && use === 'server' ? [doctorInfoFinding('separate-ca', certificate, what)] : []),
   ];
+}
+
+function unreadableCaFindings({ caFlag, ca = '' }: ConfiguredCertificate, found: readonly Finding[]): DoctorFinding[] {
+  const hint = `set --${caFlag} to the CA's certificate, in PEM`;
+  const findings = found.filter(({ code }) => code === 'authority-unreadable').map((each) => ({ hint, ...each }));
+  return toDoctorFindings([{ title: `CA of --${caFlag}`, where: ca, findings }]);
 }
 
 function namedBy(member: ConfiguredMember, prefix: TlsFlagPrefix): ConfiguredCertificate | undefined {
@@ -148,7 +157,7 @@ function namedBy(member: ConfiguredMember, prefix: TlsFlagPrefix): ConfiguredCer
       : urlsOf(member, 'initial-advertise-peer-urls');
   const hosts = urls.filter(isSecure).map(({ host }) => host);
   const names = [...new Set(hosts)].filter((name) => name !== '' && isResolved(name) && !isUnspecified(name));
-  return { flag: `${prefix}cert-file`, use: prefix === '' ? 'server' : 'peer', certificate, key, ca, names };
+  return { flag: `${prefix}cert-file`, caFlag: `${prefix}trusted-ca-file`, use: prefix === '' ? 'server' : 'peer', certificate, key, ca, names };
 }
 
 export async function referencedFileFindings(

@@ -1,7 +1,7 @@
 // Many guides use one certificate for members and clients. It is a member's if a member presents it.
 
 import { createHash } from 'node:crypto';
-import type { LedgerEntry } from '#pki';
+import { type LedgerEntry, readCertificates } from '#pki';
 import { type Endpoint, tlsHandshake } from '../../client/handshake.js';
 import { type Plan, peerEndpoint } from '../../plan/plan.js';
 import { isAdopted } from '../../workspace/adoption.js';
@@ -48,6 +48,12 @@ export function matchPorts(certificate: Candidate, ports: readonly ObservedPort[
   return members.length === 0 ? undefined : { serial: certificate.serial, members, isObserved };
 }
 
+/** The ledger omits wildcards. They are unknown once the certificate's file is gone. */
+async function withWildcards(entry: LedgerEntry): Promise<Candidate> {
+  const [found] = entry.foundAt === undefined ? [] : await readCertificates(entry.foundAt).catch(() => []);
+  return { ...entry, names: [...entry.names, ...(found?.otherNames ?? [])] };
+}
+
 interface Target {
   readonly plan: Plan;
   readonly dir: string;
@@ -63,7 +69,7 @@ export async function findMemberCertificates(
   const candidates = entries.filter(({ foundAt, profile }) => foundAt !== undefined || profile !== 'client');
   if (candidates.length === 0 || !(await isAdopted(dir))) return [];
   const ports = await observePorts(plan, signal);
-  return candidates.flatMap((entry) => matchPorts(entry, ports) ?? []);
+  return (await Promise.all(candidates.map(withWildcards))).flatMap((entry) => matchPorts(entry, ports) ?? []);
 }
 
 export const describeMemberCertificate = ({ serial, members, isObserved }: MemberCertificate): string =>

@@ -125,7 +125,7 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await reply('Does app use the HTTP API');
   await reply('patroni .* would be locked out');
   await reply('Does patroni use the HTTP API');
-  await reply('peer .* belongs to a member');
+  await choose(pane, 'peer .* would be locked out', 'no user');
   await reply('server .* belongs to a member');
   await pane.shows(/keeps access over gRPC: app.*, as app-writer\nexpired, and skipped: old /);
   t.notRegex(await readFile(join(dir, 'quorate.yaml'), 'utf8'), /patroni|app-writer/);
