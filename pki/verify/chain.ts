@@ -83,7 +83,9 @@ function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: Chai
   }
   if (others.length > 0 || ownIssuer || trusted.length === 0) {
     const ca = trusted.map(({ commonName }) => commonName).join(', ');
-    const message = `not signed by ${ca} of ${caPath}; its issuer is named ${top.issuer}`;
+    const hasNamesake = trusted.some((each) => others.includes(each));
+    const signer = hasNamesake ? `its issuer has the same name, but another key` : `its issuer is named ${top.issuer}`;
+    const message = `not signed by ${ca} of ${caPath}; ${signer}`;
     const hint = 'use the ca.crt of the CA that signed it, or issue the certificate again';
     return errorFinding(path, 'wrong-authority', message, hint);
   }

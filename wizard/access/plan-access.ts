@@ -57,6 +57,13 @@ export interface AccessChange {
 const added = (lines: readonly string[]): string[] => lines.map((line) => `+ ${line}`);
 const removed = (lines: readonly string[]): string[] => lines.map((line) => `- ${line}`);
 
+const linesWith = (sign: '+' | '-', { diff }: AccessChange): string[] =>
+  diff.filter((line) => line.startsWith(sign)).map((line) => line.slice(2));
+
+/** What the store lacks, and what it has beyond the plan. */
+export const gainsOf = (change: AccessChange): string[] => linesWith('+', change);
+export const lossesOf = (change: AccessChange): string[] => linesWith('-', change);
+
 interface Declared {
   readonly roles: ReadonlySet<string>;
   readonly users: ReadonlySet<string>;

@@ -11,7 +11,7 @@ import { quoteIfNeeded } from '../util/format.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { observeAccess } from './dir-site.js';
-import { planAccess } from './plan-access.js';
+import { gainsOf, lossesOf, planAccess } from './plan-access.js';
 import { testDeniedRead } from './try-kit.js';
 import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
@@ -35,9 +35,7 @@ export async function verifyAccess(
   const { changes: all, unowned: strangers } = planAccess(facts);
   // Users of the portal are reconciled next.
   const changes = all.filter(({ kind, name }) => kind === 'role' || facts.plan?.users.has(name));
-  const differing = (sign: '+' | '-') =>
-    changes.filter(({ action, diff }) => action === 'change' && diff.some((line) => line.startsWith(sign)));
-  const lacking = [...changes.filter(({ action }) => action === 'create'), ...differing('+')];
+  const lacking = changes.filter((each) => each.action === 'create' || gainsOf(each).length > 0);
   if (lacking.length > 0) {
     const names = lacking.map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`).join(', ');
     throw unverified(
@@ -47,10 +45,9 @@ export async function verifyAccess(
   }
   const anonymous = await tryWithoutCertificate(plan, dir, signal);
   const tried = await checkWithoutPermission(facts.store, plan, dir, signal);
-  const beyond = differing('-').map(({ kind, name, diff }) => {
-    const extra = diff.flatMap((line) => (line.startsWith('-') ? line.slice(1).trim() : []));
-    return `${kind} ${quoteIfNeeded(name)} (${extra.join(', ')})`;
-  });
+  const beyond = changes
+    .filter((each) => each.action === 'change' && lossesOf(each).length > 0)
+    .map((each) => `${each.kind} ${quoteIfNeeded(each.name)} (${lossesOf(each).join(', ')})`);
   return [
     ...describeRejections(anonymous, tried),
     ...(beyond.length === 0

@@ -38,10 +38,12 @@ export interface Observation {
   /** A file in DIR, an endpoint, a host, or a record. */
   readonly where: string;
   /** Undefined if it could not be observed, for which `reason` has the cause. */
-  readonly certificate: (Validity & { readonly serial?: string }) | undefined;
+  readonly certificate: (Validity & { readonly serial?: string; readonly pem?: string }) | undefined;
   readonly reason?: string;
   /** Set if it is due earlier than its kind implies. */
   readonly dueFrom?: Date;
+  /** Whether it is due because of a rotation, and not because of its dates. */
+  readonly hasOldCa?: boolean;
   readonly renewedBy: 'upkeep' | 'administrator' | 'device' | 'other-tool';
   /** How to renew it. */
   readonly next: string;
@@ -55,8 +57,6 @@ export interface Observation {
 export interface InventoryEntry extends Observation {
   readonly standing: RenewalState | 'unknown';
   readonly dueAt: Date | undefined;
-  /** Whether it is due because of a rotation, and not because of its dates. */
-  readonly hasOldCa?: boolean;
 }
 
 export type InventoryContext = Pick<Session, 'dir' | 'now' | 'signal'>;

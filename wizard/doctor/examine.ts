@@ -36,7 +36,7 @@ import {
   doctorSkippedFinding,
   toDoctorFindings,
 } from './finding.js';
-import { caKeyTypeFindings } from './key-type.js';
+import { keyTypeFindings } from './key-type.js';
 import { type DoctorContext, examineLive, type OfAccess } from './live.js';
 import { withIntendedRevocations } from './revoked.js';
 import { servedFindings } from './served.js';
@@ -55,7 +55,7 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
     checkDiskSpace(dir),
     systemdUnitFindings(plan, dir),
     staleCaFindings(plan, dir),
-    caKeyTypeFindings(dir),
+    asFarAsReadable(() => keyTypeFindings(plan, dir)),
     validityFindings(plan, dir),
     unneededCertificateFindings(plan, dir, now()),
     upkeepFindings(plan, dir, now()),

@@ -34,6 +34,19 @@ export async function validityFindings(plan: Plan, dir: string): Promise<DoctorF
   return [doctorInfoFinding('renewal-avoidable', 'certificates', what, hint)];
 }
 
+/** The revoked certificates that members present, unless the TLS checks have reported them. Pure. */
+export function revokedServerFindings(
+  inventory: readonly InventoryEntry[],
+  found: readonly DoctorFinding[],
+): DoctorFinding[] {
+  const reported = new Set(found.filter(({ code }) => code === 'revoked').map(({ where }) => where));
+  return inventory
+    .filter(({ kind, standing, where }) => kind === 'served' && standing === 'revoked' && !reported.has(where))
+    .map(({ name, member, where, next }) =>
+      doctorAdvisoryFinding('revoked', where, `${member?.name ?? name} presents a revoked certificate`, next),
+    );
+}
+
 /** Adds what the inventory knows beyond the checks of files and endpoints, and gives those its hints. Pure. */
 export function withExpiryFindings(
   found: readonly DoctorFinding[],

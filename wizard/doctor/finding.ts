@@ -150,6 +150,7 @@ const ownReasons = {
   'even-voters': 'the cluster tolerates no more failures than with one voter less',
   'is-learner': 'a learner has a copy of the data, but no vote',
   'ca-key-type': 'it still works, but current guidance recommends P-384 or ML-DSA for keys that last for years',
+  'key-type-dated': 'it still works, but is weaker than the key type of the plan',
   'ca-not-imported': 'users get no client kits, and no certificate is renewed or revoked',
   'control-plane-outdated':
     'the API server loses its connection when its certificate expires, or when a CA rotation is finished',
@@ -194,6 +195,8 @@ const ownReasons = {
   'settings-ignored': 'the setting has no effect, and its default applies',
   'unit-syntax': 'systemd ignores what follows, and starts the member without it',
   'certificates-unseen': 'the certificates may be invalid or about to expire',
+  'agreement-unknown': 'a member that differs from the others would go unnoticed',
+  'backups-unknown': 'failing backups would go unnoticed',
   'expiry-unknown': 'it may expire without a warning',
   'unit-differs': 'the member on this host does not run as planned',
   'port-taken': "the member can't start while another program uses the port",

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { fetchPage, type TlsCredentials } from '../client/pages.js';
 import { parseJson } from '../util/input.js';
-import { type DoctorFinding, doctorInfoFinding } from './finding.js';
+import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
 
 const timeoutMs = 3_000;
 
@@ -32,7 +32,8 @@ export async function gatewayFindings(
   const url = `${endpoint.replace(/\/$/, '')}/v3/maintenance/status`;
   const page = await withTimeout(timeoutMs, signal, (late) => fetchPage(url, tls, late, '{}')).catch(() => undefined);
   signal.throwIfAborted();
-  if (page === undefined || page.status === 200) return [];
+  if (page === undefined) return [doctorSkippedFinding(endpoint, 'its JSON gateway', 'the request failed')];
+  if (page.status === 200) return [];
   if (commonName !== undefined && page.body.startsWith('CommonName of client')) {
     const what = `its JSON gateway rejects the client certificate, because it has a common name: ${commonName}`;
     const hint = 'give such clients a certificate without a common name, and a user with a password';

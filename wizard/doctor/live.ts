@@ -105,11 +105,12 @@ export async function examineLive(
   if (plan !== undefined) return all.map((each) => withStartHint(each, plan));
   const allHaveRoom =
     seen.length === client.endpoints.length && scraped.every(({ member, metrics }) => hasRoom(member, metrics));
-  return allHaveRoom ? all.map(withDisarmHint) : all;
+  const isOnlyFull = seen.every(({ status }) => status.alarms.every(({ kind }) => kind === 'NOSPACE'));
+  return allHaveRoom && isOnlyFull ? all.map(withDisarmHint) : all;
 }
 
 const withDisarmHint = (found: DoctorFinding): DoctorFinding =>
-  found.code === 'alarm-raised' && found.what.includes('NOSPACE')
+  found.code === 'alarm-raised'
     ? withHint(found, 'there is room again, but the alarm stays until it is cleared: etcdctl alarm disarm')
     : found;
 

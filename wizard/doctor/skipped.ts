@@ -5,6 +5,8 @@ import type { DoctorCode, DoctorFinding } from './finding.js';
 
 /** Findings that only say that a check did not run, with that check. Their codes are released, so they stay in `found`. */
 const checksOfNotes: Readonly<Partial<Record<DoctorCode, string>>> = {
+  'agreement-unknown': 'comparison with the other members',
+  'backups-unknown': 'backups',
   'certificates-unseen': 'certificates and TLS settings',
   'edits-unknown': 'pending edits',
   'expiry-unknown': 'expiry',

@@ -18,6 +18,7 @@ export const settingsChecks: readonly PlanCheck[] = [
   listenAddresses,
   probeListeners,
   unusedInstance,
+  limitedTlsVersions,
 ];
 
 /** Flags that Quorate sets, or that would undo what it guarantees, with what to use instead. */
@@ -186,6 +187,18 @@ function probeListeners({ run, settings, members }: PlanParts): PlanFinding[] {
     const what = `takes the port of ${probed}, where the kubelet probes ${member.name}`;
     return [errorFinding([...owner, 'settings', flag], what, 'use http://, or another port')];
   });
+}
+
+/** grpcio fails with "wrong curve". */
+function limitedTlsVersions({ pki, settings, members }: PlanParts): PlanFinding[] {
+  if (pki?.keyType !== 'ecdsa-p384') return [];
+  const flag = 'tls-max-version';
+  const what = "with P-384 keys, Python's grpcio can't connect over TLS 1.2";
+  return [{ path: ['cluster'], value: { settings } }, ...members]
+    .filter(({ value }) => value.settings?.[flag] === 'TLS1.2')
+    .map(({ path }) =>
+      warningFinding([...path, 'settings', flag], what, 'remove this setting if you have such clients'),
+    );
 }
 
 function unusedInstance({ run, instance }: PlanParts): PlanFinding[] {

@@ -22,6 +22,8 @@ export interface Lockout {
   readonly name: string;
   readonly reason: string;
   readonly remedy: string;
+  /** Set if `remedy` works only before `--finish`. */
+  readonly remedyAfterwards?: string;
 }
 
 export interface Lockouts {
@@ -63,17 +65,19 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   }
   const users = [...names].flatMap((name): Lockout[] => {
     const certificates = view.renewable.filter((each) => each.name === name);
-    if (certificates.length === 0) {
-      if (!certified.has(name)) return [];
-      const remedy = invited.some((user) => user.name === name)
+    const enrolAgain = (): string =>
+      invited.some((user) => user.name === name)
         ? command('invite', name)
         : `${name} signs in again: quorate join '${portalLink(contact, '/')}' --out FOLDER`;
-      return [{ name, reason: "the portal can't renew their certificate", remedy }];
-    }
+    if (certificates.length === 0)
+      return certified.has(name)
+        ? [{ name, reason: "the portal can't renew their certificate", remedy: enrolAgain() }]
+        : [];
     const readyKeys = new Set(certificates.filter(isReady).map(certificateDeviceId));
     const behind = certificates.filter((each) => !readyKeys.has(certificateDeviceId(each)));
     if (behind.length === 0) return [];
-    return [movesKeys ? notMoved(name, contact) : notRenewed(name, behind, behind.some(usedOldScript), contact)];
+    if (movesKeys) return [{ ...notMoved(name, contact), remedyAfterwards: enrolAgain() }];
+    return [notRenewed(name, behind, behind.some(usedOldScript), contact)];
   });
   return { users, complete: view.store !== undefined || view.journalRead };
 }

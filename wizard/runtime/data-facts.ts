@@ -8,6 +8,8 @@ export interface DataFacts {
   readonly why?: string | undefined;
   /** How to make an unreachable host usable again. */
   readonly hint?: string | undefined;
+  /** Whether it is unreachable because its SSH host key has changed. */
+  readonly hasChangedKey?: boolean;
   readonly isDiskFull?: boolean;
   /** The peer URL in the settings on its host, which differs from the plan's if the host has a new address. */
   readonly installedPeerUrl?: string | undefined;

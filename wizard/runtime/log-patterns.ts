@@ -22,6 +22,17 @@ const lostDataPattern =
 const dataUnusable = 'data-unusable';
 const diskFailed = 'disk-failed';
 
+const lostDataCodes: readonly string[] = [dataUnusable, 'member-removed'];
+
+/** Members log these codes both for lost data and for other failures. "Bootstrapped" is etcd's wording. */
+const ambiguousCodes: Readonly<Record<string, RegExp>> = {
+  'flag-refused': /already been bootstrapped/,
+  'data-dir-refused': lostDataPattern,
+  'store-damaged': lostDataPattern,
+  'log-damaged': lostDataPattern,
+  'snapshot-damaged': lostDataPattern,
+};
+
 /** The wording of releases that log no code. */
 const releasedHints = { replace: 'member replace', restart: 'start the member again' };
 
@@ -44,8 +55,9 @@ export const hostRemedy = ({ text }: ExitReason): string | undefined =>
 /** Whether a restart does not help, because the member's data is unusable. */
 export function meansLostData({ text, hint, code }: ExitReason): boolean {
   if (hostRemedy({ text }) !== undefined) return false;
-  if (lostDataPattern.test(text)) return true;
-  return code === undefined ? hint?.includes(releasedHints.replace) === true : code === dataUnusable;
+  if (code === undefined) return lostDataPattern.test(text) || hint?.includes(releasedHints.replace) === true;
+  if (lostDataCodes.includes(code)) return true;
+  return ambiguousCodes[code]?.test(text) === true;
 }
 
 /** Whether the member can be started again once its disk is repaired. */

@@ -172,6 +172,8 @@ export interface UsersView {
   /** Undefined if the cluster does not respond. */
   readonly invitations: readonly InvitationWithId[] | undefined;
   readonly latest: readonly IssuedCertificate[];
+  /** The users whose latest certificate the portal can't renew, because it has new keys. */
+  readonly stranded?: ReadonlySet<string>;
 }
 
 /** Much faster than `synchronizePortal` with many users, because it leaves the ledger as it is. */
@@ -183,11 +185,12 @@ export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersVie
     withPortalRecords(plan, dir, async (records, store) => {
       await reencryptMovedRecords(store, dir);
       await reencryptPortalUsers(store, earlierSeals, plan);
-      return Promise.all([records.invitations(), records.latestCertificates()]);
+      return Promise.all([records.invitations(), records.latestCertificates(), store.sealId]);
     }).catch(unlessStoreFails),
   ]);
-  const [invitations, latest = []] = stored ?? [];
-  return { history, invitations: invitations && applyDecisions(invitations, history), latest };
+  const [invitations, latest = [], sealId = ''] = stored ?? [];
+  const stranded = new Set(latest.filter((each) => !isOfPortalKey(each, sealId)).map(({ name }) => name));
+  return { history, invitations: invitations && applyDecisions(invitations, history), latest, stranded };
 }
 
 /**

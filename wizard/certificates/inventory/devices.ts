@@ -5,6 +5,7 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { certificateDeviceId, type Device, listDevices } from '../../access/records/devices.js';
 import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.js';
 import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
+import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { quoteIfNeeded } from '../../util/format.js';
@@ -23,6 +24,35 @@ const validityOf = ({ state, renewed, validUntil }: Device): Validity | undefine
 export function hasStoppedRenewing(device: Device, now: Date): boolean {
   const validity = validityOf(device);
   return validity !== undefined && now >= dueTime('device', validity);
+}
+
+const placeOf = ({ user, id, name = 'unnamed' }: Device): Pick<Observation, 'name' | 'where'> => ({
+  name: `device/${user}/${id.slice(0, 8)}`,
+  where: quoteIfNeeded(name),
+});
+
+/** A device lapses before its certificate expires if it has missed a rotation. Omits users who have another device. */
+function observeStrandedDevices(devices: readonly Device[], now: Date): Observation[] {
+  const renewing = new Set(devices.filter(validityOf).map(({ user }) => user));
+  return devices.flatMap((device): Observation[] => {
+    const { state, user, renewed, validUntil } = device;
+    if (state !== 'lapsed' || renewing.has(user) || renewed === undefined || validUntil === undefined) return [];
+    const certificate = parseValidity({ notBefore: renewed, notAfter: validUntil });
+    if (certificate.notAfter <= now) return [];
+    return [
+      {
+        ...placeOf(device),
+        kind: 'device',
+        certificate,
+        dueFrom: certificate.notBefore,
+        hasOldCa: true,
+        reason: 'needs a new invitation',
+        renewedBy: 'administrator',
+        next: `unless ${user} uses single sign-on, they need a new invitation: ${command('invite', user)}`,
+        advisory: true,
+      },
+    ];
+  });
 }
 
 /** Up to this many, reading all records is fast, and does not depend on the history in DIR being current. */
@@ -63,9 +93,9 @@ export async function observeDevices(
       }).catch(unobserved);
   if ('reason' in devices)
     return [{ ...source, ...devices, name: 'all devices', title: "the devices' certificates", where: 'the store' }];
-  return devices.flatMap((device) => {
+  const renewing = devices.flatMap((device) => {
     const certificate = validityOf(device);
-    const name = `device/${device.user}/${device.id.slice(0, 8)}`;
-    return certificate ? [{ ...source, name, where: quoteIfNeeded(device.name ?? 'unnamed'), certificate }] : [];
+    return certificate ? [{ ...source, ...placeOf(device), certificate }] : [];
   });
+  return [...renewing, ...observeStrandedDevices(devices, now())];
 }

@@ -12,7 +12,6 @@ import {
   readText,
 } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { readCrlSerials } from '../../artifacts/reference.js';
 import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -24,6 +23,7 @@ import { serverCaFolder } from '../../workspace/rotation-stage.js';
 import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from '../due.js';
 import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../managed.js';
 import { extendCaLine } from '../resign-ca.js';
+import { readRevokedSerials } from './revoked.js';
 import { unobserved } from './unobserved.js';
 
 const readFile = (dir: string, where: string) =>
@@ -143,7 +143,7 @@ export async function readFileEntries(
       const entry = entryOf(each, { certificate });
       return { ...entry, standing, ...(entry.standing === 'current' && standing === 'due' && { hasOldCa: true }) };
     });
-  const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
+  const revoked = await readRevokedSerials({ dir, now });
   const { certificate: ca } = await readFile(dir, join(pkiFolder, authorityFiles.certificate));
   return mapConcurrent(await listCertificates(plan, dir), async (each): Promise<InventoryEntry> => {
     const found = await readFile(dir, each.artifact.path);

@@ -10,6 +10,7 @@ import { observeAdoptedClient, observeCas, observePortalFiles, readFileEntries }
 import { observeControlPlane, observeForeignMember } from './foreign.js';
 import { observeUnrecorded } from './found.js';
 import { observeLedger } from './ledger.js';
+import { markRevokedServers } from './revoked.js';
 import { observeOwnMembers, observePortal } from './served.js';
 
 export interface InventoryOptions {
@@ -73,7 +74,8 @@ export async function collectInventory(
   return [
     // Members that Quorate has not taken over do not use their files in DIR.
     ...files.filter(({ member }) => member === undefined || !foreign.includes(member.name)),
-    ...toEntries([...live, ...(await observeControlPlane(plan, context)), ...recorded]),
+    ...(await markRevokedServers(toEntries(live), context)),
+    ...toEntries([...(await observeControlPlane(plan, context)), ...recorded]),
   ].map((entry) => {
     const ca = findLimitingCa(cas, entry);
     return ca === undefined ? entry : { ...entry, renewedBy: ca.renewedBy, next: ca.next };

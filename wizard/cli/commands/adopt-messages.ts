@@ -15,16 +15,36 @@ import type { Context } from '../command.js';
 import { passwordVariable } from '../given-secrets.js';
 import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
 
-/** Tutorials often give the server a certificate without names, which no address can match. */
-async function serverNameHint({ signal }: Context, given: Options<'adopt'>): Promise<string | undefined> {
+/** How to issue the server's certificate again, and the present one. Undefined without the CA's file. */
+async function serverRepair({ signal }: Context, given: Options<'adopt'>) {
   const [endpoint] = parseEndpoints(parseEndpointsOption(withEndpointUrls(given)).join(','));
   if (endpoint === undefined || given.cacert === undefined) return undefined;
   const [leaf] = (await tlsHandshake({ endpoint, signal })).chain;
   const current = leaf && parseCertificate(leaf.toString(), "the server's certificate");
   const repair = { hosts: [endpoint.host], ca: given.cacert, caKey: given.caKey, current };
   const steps = renderHint(await serverCertificateRepairSteps(repair));
+  return { steps, current };
+}
+
+/** Tutorials often give the server a certificate without names, which no address can match. */
+async function serverNameHint(context: Context, given: Options<'adopt'>): Promise<string | undefined> {
+  const repair = await serverRepair(context, given);
+  if (repair === undefined) return undefined;
+  const { steps, current } = repair;
   const names = current?.names.map(({ value }) => value) ?? [];
   return names.length === 0 ? `it has no names: ${steps}` : `use one of its names (${names.join(', ')}); or ${steps}`;
+}
+
+/** An expired CA causes the same failure, and a new certificate would not fix that. */
+async function expiredServerHint(
+  context: Context,
+  given: Options<'adopt'>,
+  existing: Plan | undefined,
+): Promise<string> {
+  const byOtherTool = expiredCertificatesHint(existing);
+  const repair = existing?.cluster.kubeadm === undefined ? await serverRepair(context, given) : undefined;
+  const hasExpired = repair?.current !== undefined && repair.current.notAfter <= context.now();
+  return hasExpired ? `${byOtherTool}; or ${repair.steps}` : byOtherTool;
 }
 
 /** @returns undefined if the error's own hint fits */
@@ -36,8 +56,8 @@ export async function connectionHint(
 ): Promise<string | undefined> {
   const failures = connectionFailuresOf(error);
   if (failures.includes('server-name-mismatch')) return serverNameHint(context, given);
-  if (failures.includes('server-expired') || failures.includes('client-expired'))
-    return expiredCertificatesHint(existing);
+  if (failures.includes('server-expired')) return expiredServerHint(context, given, existing);
+  if (failures.includes('client-expired')) return expiredCertificatesHint(existing);
   if (failures.includes('server-untrusted') && given.cacert === undefined)
     return "add --cacert with the cluster's CA certificate";
   if (error.code === 'user-empty')

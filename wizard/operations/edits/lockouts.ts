@@ -1,7 +1,7 @@
 // Edits after which client kits that were handed out no longer reach a member.
 
 import { join } from 'node:path';
-import { readCertificates } from '#pki';
+import { pathExists, readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
@@ -16,17 +16,16 @@ import { withWrittenAddress } from '../member-state/written.js';
 import type { Change } from './change.js';
 import { automaticChange } from './change.js';
 
-/** The names in the member's server certificate that the plan no longer has. */
+/** The names in the member's server certificate that the plan no longer has. Without that file, only the advertised name is known. @throws PkiError */
 async function findDroppedNames(
   { plan, dir }: Workspace,
   member: Member,
   advertised: string,
 ): Promise<readonly string[]> {
   const path = join(dir, memberFolder(member.name), memberFiles.serverCertificate);
-  const [certificate] = await readCertificates(path).catch(() => []);
-  if (certificate === undefined) return [];
+  const [certificate] = (await pathExists(path)) ? await readCertificates(path) : [];
   const planned = memberAltNames(plan, member, 'server').map(canonicalHost);
-  const present = [advertised, ...certificate.names.map(({ value }) => value)].map(canonicalHost);
+  const present = [advertised, ...(certificate?.names ?? []).map(({ value }) => value)].map(canonicalHost);
   return [...new Set(present)].filter((name) => !planned.includes(name));
 }
 

@@ -1,4 +1,4 @@
-import { type EtcdClient, formatHexId } from '#cluster';
+import { ClusterError, type EtcdClient, formatHexId } from '#cluster';
 import { type InventoryEntry, toEntry } from '../../certificates/due.js';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
@@ -19,7 +19,7 @@ import { observeEndpoints, observeHostFiles, reportEntry, reportInventory } from
 import { describeHostUpkeep } from './host-backups.js';
 import { reportMember, toMemberReport, withDivergence, withFaults, withViews } from './member-reports.js';
 import type { MemberReport, StatusReport } from './report.js';
-import { areOperational } from './report.js';
+import { areOperational, isServing } from './report.js';
 
 /**
  * Auth is planned once the store has its users: until then, playbooks wait for a healthy cluster to run `bootstrap`.
@@ -104,7 +104,7 @@ export async function collectClusterStatus(
       certificates,
       ...(unplanned.length > 0 && { unplannedMembers: unplanned.map(({ name }) => name) }),
       ...(absent.length > 0 && { absentMembers: absent }),
-      ...(hostUpkeep && { hostUpkeep }),
+      ...hostUpkeep,
     };
   });
 }
@@ -139,18 +139,23 @@ export async function collectEndpointStatus(
     healthy: areOperational(members),
     members,
     certificates,
-    ...(hostUpkeep && { hostUpkeep }),
+    ...hostUpkeep,
   };
 }
 
-/** Undefined if no member answers. */
+/** Empty if no member serves. */
 async function hostUpkeepIn(
   client: EtcdClient,
   cluster: string,
   { backups }: HostUpkeepSettings,
   members: readonly MemberReport[],
   signal: AbortSignal,
-): Promise<StatusReport['hostUpkeep']> {
-  const reports = await readUpkeepReports(client, cluster, signal).catch(() => undefined);
-  return reports && describeHostUpkeep(cluster, backups, members, reports);
+): Promise<Pick<StatusReport, 'hostUpkeep' | 'hostUpkeepError'>> {
+  try {
+    const reports = await readUpkeepReports(client, cluster, signal);
+    return { hostUpkeep: describeHostUpkeep(cluster, backups, members, reports) };
+  } catch (error) {
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
+    return members.some(isServing) ? { hostUpkeepError: error.message } : {};
+  }
 }

@@ -1,10 +1,11 @@
 // Asks members for their status, and compares their responses.
 
 import type { MemberStatus } from '#cluster';
-import { type EtcdClient, formatHexId } from '#cluster';
+import { connectionFailureOf, type EtcdClient, formatHexId } from '#cluster';
 import { alarmKinds } from '../../client/maintenance.js';
 import { upCommandLine } from '../../runtime/hints.js';
 import type { Workspace } from '../../workspace.js';
+import type { FailedRequest } from '../member-state/live.js';
 import { compareMemberViews } from './agreement.js';
 import type { MemberReport } from './report.js';
 import { isServing, isWell } from './report.js';
@@ -16,18 +17,26 @@ function stateOf(status: MemberStatus): MemberReport['state'] {
 }
 
 /** Through an SSH tunnel, a refused connection is closed or reset. */
-const isRefused = ({ reason = '' }: MemberReport): boolean => /refused|closed|reset/.test(reason);
+const isRefused = ({ connectionFailure }: MemberReport): boolean =>
+  connectionFailure === 'refused' || connectionFailure === 'closed';
 
 type MemberIdentity = Pick<MemberReport, 'name' | 'endpoint' | 'pid'>;
 
 export function toMemberReport(
   { name, endpoint, pid }: MemberIdentity,
-  response: { readonly status: MemberStatus } | { readonly failure: string },
+  response: { readonly status: MemberStatus } | FailedRequest,
 ): MemberReport {
   if ('failure' in response) {
-    const waits = pid !== undefined && response.failure.endsWith('connection refused');
+    const waits = pid !== undefined && response.connection === 'refused';
     const reason = waits ? 'running, but not serving: a majority of the members must be up' : response.failure;
-    return { name, endpoint, pid, state: 'unreachable', reason };
+    return {
+      name,
+      endpoint,
+      pid,
+      state: 'unreachable',
+      reason,
+      ...(response.connection && { connectionFailure: response.connection }),
+    };
   }
   const { status } = response;
   const { version, term, index, appliedIndex, dbSize, header } = status;
@@ -49,7 +58,10 @@ export function toMemberReport(
 export async function reportMember(client: EtcdClient, member: MemberIdentity): Promise<MemberReport> {
   const response = await client.status(member.endpoint, { timeoutMs: 3000 }).then(
     (status) => ({ status }),
-    (error: unknown) => ({ failure: error instanceof Error ? error.message : String(error) }),
+    (error: unknown) => ({
+      failure: error instanceof Error ? error.message : String(error),
+      connection: connectionFailureOf(error),
+    }),
   );
   return toMemberReport(member, response);
 }
@@ -123,10 +135,13 @@ export async function withViews(
     members.filter(isServing).map(({ name }) => name),
   );
   return members.map((member) => {
-    const { authEnabled, disagreement } = views.get(member.name) ?? {};
+    const view = views.get(member.name);
+    if (view === undefined) return member;
+    const { authEnabled, memberIds, disagreement } = view;
     return {
       ...member,
       ...(authEnabled !== undefined && { authEnabled }),
+      ...((authEnabled === undefined || memberIds === undefined) && { isUncompared: true }),
       ...(disagreement !== undefined && { isDiverged: true, reason: member.reason ?? disagreement }),
     };
   });

@@ -96,6 +96,15 @@ function membershipProblems({ plan, cluster, edits }: Health): DoctorFinding[] {
   ];
 }
 
+/** Where a member is down, that explains why requests fail. */
+function uncomparedMembers({ cluster }: Health): DoctorFinding[] {
+  const { healthy = false, members = [] } = ifReadable(cluster)?.report ?? {};
+  const what = 'not verified that it has the same member list and auth state as the others';
+  return members
+    .filter(({ isUncompared }) => healthy && isUncompared)
+    .map(({ name }) => doctorInfoFinding('agreement-unknown', name, what, 'a request failed; run this command again'));
+}
+
 export function memberProblems(health: Health): DoctorFinding[] {
   const unfinished = ifReadable(health.cluster)?.unfinishedRecovery;
   return [
@@ -104,6 +113,7 @@ export function memberProblems(health: Health): DoctorFinding[] {
       : [doctorAdvisoryFinding('recovery-unfinished', 'the cluster', unfinished, recover)]),
     ...runningProblems(health),
     ...membershipProblems(health),
+    ...uncomparedMembers(health),
   ];
 }
 

@@ -1,5 +1,14 @@
 import { join } from 'node:path';
-import { type Certificate, listFolder, pathExists, publicMode, readText, readTextIfPresent, writeNewFile } from '#pki';
+import {
+  type Certificate,
+  certificateKeyType,
+  listFolder,
+  pathExists,
+  publicMode,
+  readText,
+  readTextIfPresent,
+  writeNewFile,
+} from '#pki';
 import {
   alertRules,
   type MonitoredCluster,
@@ -77,8 +86,12 @@ async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
   throw new WizardError('files-refused', what, { folder, others, hint });
 }
 
+/** The key is kept, unless the plan has moved to another type. */
+const hasOtherKeyType = ({ artifact, certificate }: ManagedCertificate): boolean =>
+  artifact.kind === 'key-pair' && certificate !== undefined && certificateKeyType(certificate) !== artifact.keyType;
+
 /**
- * The certificate with which Prometheus reads metrics. Each run renews it for the same key, so that the same command helps when it is
+ * The certificate with which Prometheus reads metrics. Each run renews it, so that the same command helps when it is
  * about to expire and when the CA was replaced.
  */
 async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
@@ -89,7 +102,14 @@ async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise
     );
   const held = await find();
   if (held === undefined) await issue(options, plan);
-  else await renewManagedCertificates({ ...options, held: [held], days: undefined, newKey: false, progress: () => {} });
+  else
+    await renewManagedCertificates({
+      ...options,
+      held: [held],
+      days: undefined,
+      newKey: hasOtherKeyType(held),
+      progress: () => {},
+    });
   const { certificate } = (await find()) ?? {};
   if (certificate !== undefined) return certificate;
   throw new WizardError('files-refused', `${join(dir, certificateName)}.crt can't be read`, {});

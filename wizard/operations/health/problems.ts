@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { needsRenewal } from '../../certificates/due.js';
-import { withExpiryFindings } from '../../doctor/expiry.js';
+import { revokedServerFindings, withExpiryFindings } from '../../doctor/expiry.js';
 import {
   type DoctorCode,
   type DoctorFinding,
@@ -34,6 +34,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...hostProblems(health),
     ...accessProblems(health),
     ...revocationProblems(health),
+    ...revokedServerFindings(health.inventory, examination),
     ...requestFindings(ifReadable(health.cluster)?.waitingRequests ?? []),
     ...rotationFindings(rotation.stage, rotation.replacesKeys),
     ...upkeepProblems(health, now),

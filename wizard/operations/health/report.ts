@@ -1,6 +1,6 @@
 // The state of members and certificates, as `status --json` prints it.
 
-import type { RaisedAlarm } from '#cluster';
+import type { ConnectionFailure, RaisedAlarm } from '#cluster';
 import type { InventoryEntry } from '../../certificates/due.js';
 import { dueTime, parseValidity } from '../../certificates/due.js';
 import type { EngineName } from '../../plan/plan.js';
@@ -15,6 +15,7 @@ export interface MemberReport {
   readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
   /** What is wrong with it. */
   readonly reason?: string;
+  readonly connectionFailure?: ConnectionFailure;
   /** How its process exited, for a local member. */
   readonly ended?: StopReason;
   /** The command that fixes it, if known. */
@@ -37,6 +38,8 @@ export interface MemberReport {
   readonly dbSize?: number;
   readonly revision?: number;
   readonly isDiverged?: true;
+  /** Set if it serves, but did not report its member list or its auth state. */
+  readonly isUncompared?: true;
   /** Absent if there are none. */
   readonly alarms?: readonly RaisedAlarm['kind'][];
 }
@@ -77,6 +80,8 @@ export interface StatusReport {
   readonly unplannedMembers?: readonly string[];
   /** The members of the plan that the cluster lacks; absent if there are none. */
   readonly absentMembers?: readonly string[];
+  /** Why `hostUpkeep` is absent, although a member serves. */
+  readonly hostUpkeepError?: string;
   /** With `upkeep.onHosts`. */
   readonly hostUpkeep?: {
     readonly lastBackup?: string;

@@ -57,11 +57,20 @@ function backupCopyProblems(
 
 /** @param prefix of the systemd units on the hosts */
 export function hostUpkeepProblems(
-  { hostUpkeep, certificates, members }: StatusReport,
+  { hostUpkeep, hostUpkeepError, certificates, members }: StatusReport,
   everyHours: number,
   prefix: string,
   now: Date,
 ): DoctorFinding[] {
+  if (hostUpkeepError !== undefined)
+    return [
+      doctorInfoFinding(
+        'backups-unknown',
+        'the hosts',
+        `not verified that they save backups: ${hostUpkeepError}`,
+        'run this command again',
+      ),
+    ];
   if (hostUpkeep === undefined) return [];
   const { lastBackup, isUploaded, backups, failures } = hostUpkeep;
   const hint = `on the hosts: journalctl --unit=${prefix}-upkeep`;
@@ -85,10 +94,10 @@ export function upkeepProblems(health: Health, now: Date): DoctorFinding[] {
   const hint = [{ command: ['upkeep'] }, { text: 'to schedule it', command: ['upkeep', '--install'] }];
   const found = overdueTasks.map((late) => doctorWarningFinding('upkeep-late', 'upkeep', late, hint));
   const report = ifReadable(cluster)?.report;
-  if (report?.hostUpkeep === undefined) return found;
+  if (report === undefined) return found;
   return [
     ...found,
     ...hostUpkeepProblems(report, backupSettings(plan).everyHours, commonLayout(plan).prefix, now),
-    ...offSiteProblems(health, now),
+    ...(report.hostUpkeep === undefined ? [] : offSiteProblems(health, now)),
   ];
 }

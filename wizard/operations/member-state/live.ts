@@ -1,6 +1,12 @@
 // Asks each member of the plan which cluster it is in.
 
-import type { EtcdClient, MemberInfo, MemberStatus } from '#cluster';
+import {
+  type ConnectionFailure,
+  connectionFailureOf,
+  type EtcdClient,
+  type MemberInfo,
+  type MemberStatus,
+} from '#cluster';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
 import { findMemberInfo } from '../../client/membership.js';
@@ -21,8 +27,13 @@ export interface ServingMember {
   readonly list: readonly MemberInfo[] | undefined;
 }
 
+export interface FailedRequest {
+  readonly failure: string;
+  readonly connection?: ConnectionFailure | undefined;
+}
+
 /** What a member has answered at one address. */
-export type MemberResponse = ServingMember | { readonly member: Member; readonly failure: string };
+export type MemberResponse = ServingMember | (FailedRequest & { readonly member: Member });
 
 export interface LiveMembers {
   /** Those that know a leader. */
@@ -58,7 +69,7 @@ async function askAt({ plan, dir, signal }: Workspace, member: Member): Promise<
   } catch (error) {
     // Without root's kit nothing can be asked. An apply creates it.
     if (!(error instanceof WizardError)) unanswered(error);
-    return { member, failure: (error as Error).message };
+    return { member, failure: (error as Error).message, connection: connectionFailureOf(error) };
   }
 }
 

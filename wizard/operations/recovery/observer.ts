@@ -47,7 +47,12 @@ export async function inspectMembers(workspace: Workspace, members: readonly Mem
     isRunning: host?.isRunning === true,
     ...(failure === undefined
       ? await data.inspect(member.name)
-      : { state: 'unreachable', why: failure.message.replace(`${member.name}: `, ''), hint: failure.hint }),
+      : {
+          state: 'unreachable',
+          why: failure.message.replace(`${member.name}: `, ''),
+          hint: failure.hint,
+          hasChangedKey: failure.details.hasChangedKey === true,
+        }),
   });
   return { members: await mapConcurrent(await driver.inspect(), inspect), data };
 }

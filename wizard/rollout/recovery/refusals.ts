@@ -127,6 +127,7 @@ export function refusalError(
 
 /** One host's hint stands for all, except that each changed host key needs a command of its own. */
 function reconnectHint(members: ObservedCluster['members']): string {
-  const [first = 'restart or reconnect them', ...others] = members.map(({ hint }) => hint);
-  return [first, ...others.filter((hint) => hint?.includes('ssh-keygen'))].join('\n');
+  const [first, ...others] = members;
+  const own = others.filter(({ hasChangedKey }) => hasChangedKey).map(({ hint }) => hint);
+  return [first?.hint ?? 'restart or reconnect them', ...own].join('\n');
 }

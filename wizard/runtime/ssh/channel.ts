@@ -16,7 +16,10 @@ export interface Channel {
   /** Starts a shell command, which can't prompt. */
   spawn(command: string, signal: AbortSignal, isSeparate?: boolean): ChildProcessWithoutNullStreams;
   /** Undefined if the command failed, and not the channel. `mayAsk` is set if `loginAtTerminal` could help. */
-  explain(stderr: string, code: number | null): (Finding & { readonly mayAsk: boolean }) | undefined;
+  explain(
+    stderr: string,
+    code: number | null,
+  ): (Finding & { readonly mayAsk: boolean; readonly hasChangedKey?: true }) | undefined;
   /** Logs in with prompts for host keys, passphrases and passwords. Later commands reuse that login. */
   loginAtTerminal(signal: AbortSignal): Promise<void>;
 }

@@ -37,7 +37,7 @@ function distinctHints(errors: readonly WizardError[]): readonly string[] {
   const hints = new Map<string, string>();
   for (const { hint, details } of errors) {
     if (hint === undefined) continue;
-    const key = hint.includes('ssh-keygen') ? hint : hint.replaceAll(` ${details.destination}`, '');
+    const key = details.hasChangedKey === true ? hint : hint.replaceAll(` ${details.destination}`, '');
     if (!hints.has(key)) hints.set(key, hint);
   }
   return [...hints.values()];

@@ -80,8 +80,9 @@ function describeFailure(stderr: string, destination: string): string {
 }
 
 /** For a failure of ssh itself. */
-export function explainSshFailure(stderr: string, destination: string): Finding {
-  if (stderr.includes('IDENTIFICATION HAS CHANGED')) return changedHostKey(stderr, destination);
+export function explainSshFailure(stderr: string, destination: string): Finding & { readonly hasChangedKey?: true } {
+  if (stderr.includes('IDENTIFICATION HAS CHANGED'))
+    return { ...changedHostKey(stderr, destination), hasChangedKey: true };
   const typed = quoteShellIfNeeded(destination);
   const hint = hintsFor(typed).find(([pattern]) => pattern.test(stderr))?.[1];
   return {

@@ -136,8 +136,9 @@ async function confirmFinish(
   const { terminal, dir } = context;
   const lockouts = await findLockouts(plan, context);
   terminal.endProgress();
-  for (const line of lockoutLines(lockouts)) terminal.say(line);
-  if (given.yes === true || !terminal.interactive) return lockouts.clients;
+  const isDecided = given.yes === true || !terminal.interactive;
+  for (const line of lockoutLines(lockouts, isDecided)) terminal.say(line);
+  if (isDecided) return lockouts.clients;
   if (await confirmChange('Stop trusting the old CA? Clients with an old kit can no longer connect.'))
     return lockouts.clients;
   const works = (await serverCaFolder(dir)) === pkiFolder ? '' : ', and old kits still work';

@@ -42,7 +42,13 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
         .map((entry) => `${entry.profile} ${quoteIfNeeded(ledgerEntryName(entry))}`),
     ),
   ];
-  const reissue = `issue these certificates again if they are still used (${command('cert renew')} does it for those in issued/)`;
+  const oldKeys = await findOldKeys(plan, dir, held);
+  const inIssued = oldKeys.names.filter((name) => name.startsWith(issuedFolder('')));
+  const renewals = [
+    ...(inIssued.length > 0 ? [command('cert renew', ...inIssued, '--new-key')] : []),
+    command('cert renew'),
+  ];
+  const reissue = `issue these certificates again if they are still used (${renewals.join(' && ')} does it for those in issued/)`;
   const oldKits =
     (await serverCaFolder(dir)) === pkiFolder
       ? 'the members already use the new CA: clients cannot connect until they have the new ca.crt'
@@ -60,7 +66,7 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
     ),
     ...labelledNamesLine('these certificates are revoked, and were not replaced', [...revoked]),
     ...(newKeys ? newKeyLines(plan, held) : await kitRenewalHints(plan, dir, 'the new CA')),
-    ...(await keyTypeLines(plan, dir, held)),
+    ...(await keyTypeLines(plan, dir, oldKeys)),
     ...(await kubernetesSteps(plan, dir)),
     ...labelledNamesLine(
       'any client that still uses one of these adopted certificates needs a kit',
@@ -70,12 +76,13 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
   ];
 }
 
-/** What a rotation to another key type leaves to do. */
-async function keyTypeLines(plan: Plan, dir: string, held: readonly ManagedCertificate[]): Promise<string[]> {
-  const portal = [
-    'the renewal also replaces their keys; the scripts in kits of release 0.4.0 or earlier need an update for that',
-    `--finish ends unused invitation links, and the renewal of kits with an old key: ${command('cert rotate-ca --status')} names their users`,
-  ];
+/** The certificates whose keys a rotation to another key type does not replace. */
+interface OldKeys {
+  readonly type: string | undefined;
+  readonly names: readonly string[];
+}
+
+async function findOldKeys(plan: Plan, dir: string, held: readonly ManagedCertificate[]): Promise<OldKeys> {
   const old = await readCertificate(join(dir, oldPkiFolder, authorityFiles.certificate)).catch(() => undefined);
   const oldType = old && certificateKeyType(old);
   const ownKeys = new Set(namesOf(kitUsersOf(plan).filter(({ key }) => key === 'elsewhere')));
@@ -87,12 +94,18 @@ async function keyTypeLines(plan: Plan, dir: string, held: readonly ManagedCerti
       oldType !== plan.pki.keyType &&
       certificateKeyType(certificate) === oldType,
   );
+  return { type: oldType, names: namesOf(kept) };
+}
+
+/** What a rotation to another key type leaves to do. */
+async function keyTypeLines(plan: Plan, dir: string, { type, names }: OldKeys): Promise<string[]> {
+  const portal = [
+    'the renewal also replaces their keys; the scripts in kits of release 0.4.0 or earlier need an update for that',
+    `--finish ends unused invitation links, and the renewal of kits with an old key: ${command('cert rotate-ca --status')} names their users`,
+  ];
   return [
     ...((await portalMovesKeys(plan, dir)) ? portal : []),
-    ...labelledNamesLine(
-      `these keep their ${oldType} keys, unless you renew them with --new-key or a new request`,
-      namesOf(kept),
-    ),
+    ...labelledNamesLine(`these keep their ${type} keys, unless you renew them with --new-key or a new request`, names),
   ];
 }
 
@@ -139,6 +152,11 @@ export interface Lockouts {
 
 export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Lockouts> {
   const held = await readManagedCertificates(plan, dir, now());
+  const oldKeys = await findOldKeys(plan, dir, held);
+  const renewal = ({ name, artifact }: ManagedCertificate): string =>
+    artifact.kind === 'key-pair' && oldKeys.names.includes(name)
+      ? command('cert renew', name, '--new-key')
+      : command('cert renew', name);
   const certificates = (await findUnreplacedCertificates(plan, dir, now())).map((entry) => {
     const file = held.find(({ certificate }) => certificate?.serial === entry.serial);
     return {
@@ -147,7 +165,7 @@ export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Loc
       remedy:
         file === undefined
           ? `issue it again, or if it is no longer used: ${command('cert revoke', entry.serial)}`
-          : command('cert renew', file.name),
+          : renewal(file),
     };
   });
   const apiServers = (await outdatedControlPlaneHosts(plan, dir)).map((name) => ({
@@ -168,10 +186,14 @@ export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Loc
   };
 }
 
-export function lockoutLines({ clients, unknown }: Lockouts): string[] {
+/** @param isDecided whether it is too late for what has to precede `--finish` */
+export function lockoutLines({ clients, unknown }: Lockouts, isDecided = false): string[] {
   return [
     '--finish locks out:',
-    ...clients.map(({ name, reason, remedy }) => `  ${quoteIfNeeded(name)}: ${reason}; ${remedy}`),
+    ...clients.map(
+      ({ name, reason, remedy, remedyAfterwards = remedy }) =>
+        `  ${quoteIfNeeded(name)}: ${reason}; ${isDecided ? remedyAfterwards : remedy}`,
+    ),
     ...unknown.map((text) => `  ${text}`),
   ];
 }

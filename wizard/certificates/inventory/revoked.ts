@@ -1,0 +1,37 @@
+// Which of the observed certificates are revoked.
+
+import { join } from 'node:path';
+import { authorityFiles, isSignedBy, readCertificate, readRevocationList } from '#pki';
+import { withDirLedger } from '../../workspace/authority.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { type InventoryContext, type InventoryEntry, needsRenewal } from '../due.js';
+import { unobserved } from './unobserved.js';
+
+/** The ledger stands in for a list that can't be read. If both fail, the inventory has an unknown entry for the ledger. */
+export async function readRevokedSerials({
+  dir,
+  now,
+}: Pick<InventoryContext, 'dir' | 'now'>): Promise<ReadonlySet<string>> {
+  const found = await readRevocationList(join(dir, pkiFolder, authorityFiles.crlPem))
+    .then(({ revoked }) => revoked)
+    .catch(() => withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), states: ['revoked'] })]))
+    .catch(unobserved);
+  return new Set('reason' in found ? [] : found.map(({ serial }) => serial));
+}
+
+/** Marks the revoked certificates that servers present. Another CA may have used the same serial number. */
+export async function markRevokedServers(
+  entries: readonly InventoryEntry[],
+  context: InventoryContext,
+): Promise<readonly InventoryEntry[]> {
+  const pemOf = ({ kind, certificate }: InventoryEntry) => (kind === 'served' ? certificate?.pem : undefined);
+  if (!entries.some(pemOf)) return entries;
+  const ca = await readCertificate(join(context.dir, pkiFolder, authorityFiles.certificate)).catch(unobserved);
+  if ('reason' in ca) return entries;
+  const revoked = await readRevokedSerials(context);
+  return entries.map((entry) => {
+    const pem = pemOf(entry);
+    if (pem === undefined || !revoked.has(entry.certificate?.serial ?? '') || !isSignedBy({ pem }, ca)) return entry;
+    return { ...entry, reason: 'revoked', standing: needsRenewal(entry) ? entry.standing : 'revoked' };
+  });
+}
