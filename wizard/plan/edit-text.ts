@@ -130,6 +130,14 @@ export const withPermissions = (text: string, { name, permissions }: Role): stri
 export const withGrants = (text: string, { name, roles, until = {} }: Pick<User, 'name' | 'roles' | 'until'>): string =>
   withFields(text, ['access', 'users'], name, { roles, until: Object.keys(until).length === 0 ? undefined : until });
 
+/** @throws WizardError `answer-refused` */
+export const withLogin = (text: string, name: string, login: Pick<User, 'password' | 'needsPassword'>): string =>
+  withFields(text, ['access', 'users'], name, login);
+
+/** @throws WizardError `answer-refused` */
+export const withUserFields = (text: string, name: string, fields: Partial<User>): string =>
+  withFields(text, ['access', 'users'], name, fields);
+
 /** Sets fields of an entry. Undefined deletes one. */
 function withFields(text: string, list: Path, name: string, fields: Readonly<Record<string, unknown>>): string {
   const before = readYamlValue(text);
