@@ -1,10 +1,10 @@
 // A line in the plan that the CA can't issue a certificate for would make every later `apply` fail.
 
-import { command } from '../errors/hints.js';
 import { join } from 'node:path';
 import { authorityState, canSignAuthorities, certificatesOf, permitsName } from '#pki';
 import { requirePeerDomainKept } from '../artifacts/members.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { previewPlanEdit } from '../workspace/plan-store.js';

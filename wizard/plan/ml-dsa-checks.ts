@@ -1,8 +1,8 @@
 // ML-DSA keys work only with some engines, programs and other fields of a plan.
 
-import { command } from '../errors/hints.js';
 import { defaultKeyType, isMlDsa, mlDsaRequirement, supportsMlDsa } from '#pki';
 import { errorFinding, type Finding, type PlanFinding } from '../errors/finding.js';
+import { command } from '../errors/hints.js';
 import type { PlanParts } from './parts.js';
 import type { Plan } from './plan.js';
 
@@ -31,7 +31,12 @@ function commonObstacles({ engine }: PlanParts): Finding[] {
 function serverObstacles({ portal }: PlanParts): Finding[] {
   if (Object.keys(portal).length === 0) return [];
   const what = "can't be combined with a portal, because browsers and the scripts of its kits don't support it";
-  return [{ what, hint: `do without a portal and invitations, and hand out kits from ${command('user add NAME --role ROLE')}; or ${classicalHint}` }];
+  return [
+    {
+      what,
+      hint: `do without a portal and invitations, and hand out kits from ${command('user add NAME --role ROLE')}; or ${classicalHint}`,
+    },
+  ];
 }
 
 const tokenObstacles = ({ pki }: PlanParts): Finding[] =>

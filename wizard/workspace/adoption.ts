@@ -11,7 +11,9 @@ import { StateSection } from './state.js';
  */
 export const adoptedHeader = '# Written by quorate adopt';
 
-const clientSchema = z.object({ name: z.string(), file: z.string(),
+const clientSchema = z.object({
+  name: z.string(),
+  file: z.string(),
   /** The file of its key, if that was given. */
   key: z.string().exactOptional(),
   usedForAdoption: z.boolean().exactOptional(),
@@ -46,6 +48,9 @@ export const readAdoptedUsers = async (dir: string): Promise<readonly AdoptedUse
 
 export const currentAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
   (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? [] : name));
+
+export const removedAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
+  (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
 
 /** Also takes later users who leave a certificate from before the adoption. */
 export async function recordRemovalOfAdoptedUsers(

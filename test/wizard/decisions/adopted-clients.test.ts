@@ -25,7 +25,10 @@ const lockoutCases: Readonly<Record<string, LockoutCase>> = {
 for (const [title, { clients, users, hasKubernetes = false, named }] of Object.entries(lockoutCases))
   test(`the lockouts to name: ${title}`, (t) => {
     const lockouts = findLockoutsToName(clients, new Map(Object.entries({ root: ['root'], ...users })), hasKubernetes);
-    t.deepEqual(lockouts.map(({ name }) => name), [...named]);
+    t.deepEqual(
+      lockouts.map(({ name }) => name),
+      [...named],
+    );
   });
 
 const ports: readonly ObservedPort[] = [
@@ -40,5 +43,8 @@ test("a certificate is a member's if it is presented, whatever its names", (t) =
 
 test('a member that does not respond may present any certificate that is valid for its address', (t) => {
   for (const name of ['m2.example.org', '*.example.org'])
-    t.like(matchPorts({ serial: '2', fingerprint: 'other', names: [name] }, ports), { members: ['m2'], isObserved: false });
+    t.like(matchPorts({ serial: '2', fingerprint: 'other', names: [name] }, ports), {
+      members: ['m2'],
+      isObserved: false,
+    });
 });

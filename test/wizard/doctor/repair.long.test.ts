@@ -1,6 +1,5 @@
 // Hand-made certificates: doctor names the cause, and its hints work as printed.
 
-import { examine, problemsOf } from './settings/examine.js';
 import { writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { serverCertificateRepairSteps } from '../../../wizard/certificates/verify/repair.js';
@@ -8,6 +7,7 @@ import { appliedCluster } from '../../support/local-cluster.js';
 import { runHere, runHint } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { examine, problemsOf } from './settings/examine.js';
 import { forClient, forServer, type Tutorial, tutorial } from './tutorial.js';
 
 const { serial: test } = judge('etcd', 'etcdctl', 'openssl');
@@ -216,7 +216,7 @@ test('the hint for a certificate that was never created issues one', async (t) =
 
 test('a key in place of the CA is reported for that flag', async (t) => {
   const { unit } = await tutorial(t, 'cp ca.key ca.crt');
-  t.regex((await runHere(['doctor', unit])).stdout, /CA of --trusted-ca-file: [^]*?next: .*CA's certificate/);
+  t.regex((await runHere(['doctor', unit])).stdout, /CA of --trusted-ca-file: .*next: set --trusted-ca-file/s);
 });
 
 test('a script is compared with the only member, which advertises no address', async (t) => {

@@ -157,7 +157,15 @@ function namedBy(member: ConfiguredMember, prefix: TlsFlagPrefix): ConfiguredCer
       : urlsOf(member, 'initial-advertise-peer-urls');
   const hosts = urls.filter(isSecure).map(({ host }) => host);
   const names = [...new Set(hosts)].filter((name) => name !== '' && isResolved(name) && !isUnspecified(name));
-  return { flag: `${prefix}cert-file`, caFlag: `${prefix}trusted-ca-file`, use: prefix === '' ? 'server' : 'peer', certificate, key, ca, names };
+  return {
+    flag: `${prefix}cert-file`,
+    caFlag: `${prefix}trusted-ca-file`,
+    use: prefix === '' ? 'server' : 'peer',
+    certificate,
+    key,
+    ca,
+    names,
+  };
 }
 
 export async function referencedFileFindings(

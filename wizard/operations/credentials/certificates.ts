@@ -1,6 +1,3 @@
-import { isAdopted } from '../../workspace/adoption.js';
-import type { Workspace } from '../../workspace.js';
-import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import {
   authorityFiles,
@@ -14,8 +11,11 @@ import {
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
+import { isAdopted } from '../../workspace/adoption.js';
 import { withDirLedger, withDirLedgers } from '../../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 
 // Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile.
 

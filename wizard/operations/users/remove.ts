@@ -18,7 +18,6 @@ import { userNameRule } from '../../plan/rules.js';
 import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
 import { didYouMean } from '../../util/nearest.js';
-import { removedAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';

@@ -1,10 +1,10 @@
-import { shell } from '../../../support/shell.js';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pendingLogin } from '../../../../wizard/workspace/admin-login.js';
 import { type HandMadeCluster, rootPassword, thisMachine } from '../../../lifecycle/adopted/hand-made.js';
 import { credentialFlags, etcdctlWithRetries } from '../../../lifecycle/etcdctl.js';
 import { quorate, runHere } from '../../../support/quorate.js';
+import { shell } from '../../../support/shell.js';
 import { adopted, test } from './adopted.js';
 
 const withPasswords = { certificates: 'trusted', auth: 'password', identity: 'host' } as const;

@@ -1,4 +1,3 @@
-import { currentAdoptedUsers } from '../../../workspace/adoption.js';
 import { dayMs, daysLeft, type Ledger, type LedgerEntry } from '#pki';
 import { type RoleReport, roleRemarks, type UserReport } from '../../../access/desired/report.js';
 import { isAwaitingApproval, isPending } from '../../../access/records/decisions.js';
@@ -11,6 +10,7 @@ import { namesWithPassword } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
+import { currentAdoptedUsers } from '../../../workspace/adoption.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
@@ -49,6 +49,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
       ...user,
       ...(isPasswordUnknown(user, adopted) && { passwordUnknown: true }),
       ...certificationOf(user, latest.get(user.name)),
+      ...(view.stranded?.has(user.name) && { needsInvitation: true }),
       invitation: invitationOf(invitations.get(user.name), now),
     }));
   });
@@ -63,6 +64,8 @@ export async function userListCommand(context: Context, given: Options<'user lis
     certificateWords(user, now),
   ]);
   terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
+  if (shown.some(({ needsInvitation }) => needsInvitation))
+    terminal.say(`to invite a user again: ${command('invite NAME')}`);
   const waiting = (view.invitations ?? []).filter(
     (each) => each.request !== undefined && isAwaitingApproval(each, now),
   );
@@ -176,10 +179,14 @@ function invitationOf(found: InvitationWithId | undefined, now: Date): Invitatio
 interface Certification {
   readonly validUntil: string | undefined;
   readonly revoked?: boolean;
+  /** The user's kit has missed a CA rotation. */
+  readonly needsInvitation?: boolean;
   readonly invitation: Invitation | undefined;
 }
 
-function certificateWords({ validUntil, revoked, invitation }: Certification, now: Date): string {
+function certificateWords({ validUntil, revoked, invitation, needsInvitation }: Certification, now: Date): string {
+  const isInvited = invitation !== undefined && invitation.state !== 'ended';
+  if (needsInvitation) return isInvited ? invitationWords[invitation.state] : 'needs a new invitation';
   const left = validUntil === undefined ? -1 : daysLeft({ notAfter: new Date(validUntil) }, now);
   if (left >= 0 && invitation?.state === 'open') return `${daysWords(left)}; invited again`;
   if (invitation !== undefined && (left < 0 || invitation.state !== 'ended')) return invitationWords[invitation.state];
