@@ -142,6 +142,8 @@ interface NewPassword {
 export async function setPassword(auth: Auth, wanted: NewPassword, dir: string, signal: AbortSignal): Promise<void> {
   const { user, password, mayRecreate } = wanted;
   await changeInStore(auth, { user, password }, dir, signal);
+  // The administrator is known to have a password, and must never be deleted.
+  if ((await adoptedLogin.read(dir))?.user === user) return;
   if ((await signsIn(auth, user, password, signal)) !== false) return;
   if (mayRecreate && user !== rootUserAndRole) return recreateUser(auth, user, password, signal);
   const what = `${quoteIfNeeded(user)} was created without a password, and etcd can't add one later`;

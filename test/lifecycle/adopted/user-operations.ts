@@ -109,6 +109,7 @@ async function revokeCertificate(world: World, [target = '', reason]: Args): Pro
   const may = world.clientsOf(name).filter(({ origin }) => !isFile || origin === 'existing');
   const must = isFile ? may : kitsOf(world, name);
   const before = await world.revokedClients();
+  const loginBefore = await world.loginInKit(name);
   const operand = isFile ? world.cluster.app.certificate : name;
   const args = ['cert', 'revoke', operand, '--yes', ...(reason === undefined ? [] : ['--reason', 'key-compromise'])];
   const report = await runCommand(world, args, {
@@ -116,7 +117,11 @@ async function revokeCertificate(world: World, [target = '', reason]: Args): Pro
   });
   if (report === undefined) return undefined;
   const ends = await checkRevoked(world, before, { must, may });
-  if (ends.length === 0) return undefined;
+  if (ends.length === 0) {
+    // A kit that was never handed out has the user's password too.
+    if ((await world.loginInKit(name)) !== loginBefore) await replacePasswords(world, name, { report });
+    return undefined;
+  }
   const { flags } = world.cluster;
   const isEnforced = flags.readsCrl && (await world.enforcesAllRevocations());
   const effect = { report, ends, confirms: isEnforced ? 'certificate-rejected' : undefined };

@@ -44,7 +44,7 @@ test("root's kit and later commands follow every change of root's password", asy
   t.true(await kitWorks());
 
   await writeFile(file, 'edited\n');
-  await run(0, 'access', 'apply', '--yes');
+  await run(0, 'apply', '--yes');
   t.true(await signsIn(cluster, 'root:edited'));
 
   const changeByHand = async (password: string): Promise<void> => {
