@@ -13,7 +13,7 @@ export async function readRevokedSerials({
   now,
 }: Pick<InventoryContext, 'dir' | 'now'>): Promise<ReadonlySet<string>> {
   const found = await readRevocationList(join(dir, pkiFolder, authorityFiles.crlPem))
-    .then(({ revoked }) => revoked)
+    .then(({ revoked = [] }) => revoked)
     .catch(() => withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), states: ['revoked'] })]))
     .catch(unobserved);
   return new Set('reason' in found ? [] : found.map(({ serial }) => serial));
