@@ -192,6 +192,7 @@ const ownReasons = {
     'clients need a certificate, but its common name does not sign them in: with auth enabled they need a password',
   'forces-new-cluster': 'on every start the member removes all other members from its cluster',
   'settings-refused': 'the member does not start',
+  'comment-in-value': 'the member runs with the comment as a part of the setting',
   'settings-ignored': 'the setting has no effect, and its default applies',
   'unit-syntax': 'systemd ignores what follows, and starts the member without it',
   'certificates-unseen': 'the certificates may be invalid or about to expire',
