@@ -34,7 +34,7 @@ async function follow(t: ExecutionContext, { folder }: Tutorial, output: string,
   const [, line = 'false'] = new RegExp(`${label}[^]*?next: .*?: (.*)`).exec(output) ?? [];
   const { code, stderr } = await runHint(line, folder);
   t.is(code, 0, output + stderr);
-  t.notRegex(stderr, /--cacert \S*pki\/ca\.crt/, 'that folder is temporary');
+  t.notRegex(stderr, /--cacert \S*\/tmp\.\w+\/pki\/ca\.crt/, 'that folder is temporary');
 }
 
 for (const [title, words] of [
