@@ -52,6 +52,9 @@ export const unionPermissions = (a: EffectivePermissions, b: EffectivePermission
   write: union([...a.write, ...b.write]),
 });
 
+export const intersectPermissions = (a: EffectivePermissions, b: EffectivePermissions): EffectivePermissions =>
+  subtractPermissions(a, subtractPermissions(a, b));
+
 export const subtractPermissions = (a: EffectivePermissions, b: EffectivePermissions): EffectivePermissions => ({
   read: subtractIntervals(a.read, b.read),
   write: subtractIntervals(a.write, b.write),

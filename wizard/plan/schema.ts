@@ -111,6 +111,8 @@ const permissionSchema = z
 
 export const roleSchema = z.strictObject({
   name: stringWithRule(roleNameRule),
+  /** The user whom it was created for. While no one else has it, it changes with their prefixes, and is removed with them. */
+  owner: stringWithRule(storeUserRule).exactOptional(),
   permissions: z.array(permissionSchema).default([]),
 });
 

@@ -73,3 +73,7 @@ export const grantExpiry = ({ until = {} }: Holder, role: string): string | unde
 /** The roles that have not expired. */
 export const activeRoles = (user: Holder, now: Date): readonly string[] =>
   user.roles.filter((role) => !(parseExpiry(grantExpiry(user, role) ?? '') <= now.getTime()));
+
+/** The same end date for each role, as a user's `until`. */
+export const endDatesOf = (roles: readonly string[], until: string | undefined): Readonly<Record<string, string>> =>
+  until === undefined ? {} : Object.fromEntries(roles.map((role) => [role, until]));

@@ -10,7 +10,7 @@ import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
-import type { Invitee } from './invite.js';
+import type { Invitee } from '../operations/users/invitees.js';
 import { mayBeFutureDate } from './spreadsheet-dates.js';
 
 const maxBytes = 1024 * 1024;

@@ -20,6 +20,7 @@ export const portalCommands = {
     examples: {
       'quorate invite ann --role app-writer':
         'prints a link and a code for ann; at a terminal, offers to start the portal',
+      'quorate invite kim --read /shop/': 'if kim has not joined yet, this replaces the earlier link and its access',
       'quorate invite ann': 'for another machine of ann, or after her certificate has expired; replaces an unused link',
       'quorate invite --from people.csv > links.csv':
         'reads a CSV export from a spreadsheet; --role and --until fill empty cells',
@@ -76,7 +77,7 @@ export const portalCommands = {
   }),
   'device revoke': defineCommand({
     summary: "revoke every certificate of one device; the user's other devices keep working",
-    arguments: { '<device>': 'device ID, ID prefix, or device name' },
+    arguments: { '<device>': 'device ID, ID prefix, device name, or a user who has one device' },
     options: {
       '--user <name>': 'its user, if several devices have that name',
       '--reason <text>': 'for the history',

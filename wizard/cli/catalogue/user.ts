@@ -1,5 +1,11 @@
 import { defineCommand, expiryOptions, jsonOption, newRoleOptions } from '../command.js';
 
+const prefixOptions = {
+  '--read <prefixes...>': "read access to the keys with these prefixes; no other user's access changes",
+  '--write <prefixes...>': 'the same, for write access',
+  '--readwrite <prefixes...>': 'the same, for read and write access',
+};
+
 // The commands of the group `user`, in the order of its --help.
 
 export const userCommands = {
@@ -7,10 +13,12 @@ export const userCommands = {
     summary: 'add users with roles, and create a key, a certificate and a client kit for each',
     arguments: { '<names...>': 'user names' },
     options: {
+      '--for <application>': 'kubernetes, patroni, coredns or traefik: adds its settings to the kit, and gives its usual access unless you name another',
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
       ...newRoleOptions,
       ...expiryOptions,
       '--password': 'allow password login as well; the password is generated into the client kit',
+      '--password-stdin': 'like --password, but read the password from the first line of stdin',
       '--long-lived': 'for an application: the certificate lasts as long as the CA',
       '--pack <file>':
         'also write the client kit as one encrypted file, or those of several users into this folder; each passphrase is shown once',
@@ -19,26 +27,28 @@ export const userCommands = {
     examples: {
       'quorate user add ann --role app-writer': 'adds ann to the plan and the store, writes DIR/users/ann',
       'quorate user add shop --readwrite /shop/': 'also creates the role shop-writer',
+      'quorate user add patroni --for patroni': 'the kit has all that Patroni needs',
       'quorate user add ann bob eve --role app-writer --pack kits':
         'writes kits/ann.kit, kits/bob.kit and kits/eve.kit',
     },
     changesDir: true,
   }),
   'user grant': defineCommand({
-    summary: 'give a user roles, in the plan and the store',
-    arguments: { '<name>': 'user name', '<roles...>': 'roles of the plan, or root' },
-    options: { ...expiryOptions, ...jsonOption },
+    summary: 'give a user prefixes or roles, in the plan and the store',
+    arguments: { '<name>': 'user name', '[roles...]': 'roles of the plan, or root' },
+    options: { ...prefixOptions, ...expiryOptions, ...jsonOption },
     examples: {
+      'quorate user grant ann --read /billing/': 'adds it to a role that only ann has',
       'quorate user grant ann app-writer': "if all of ann's roles end, a terminal proposes the same date",
       'quorate user grant ann root --until 2h': 'the portal or quorate upkeep revokes it afterwards',
     },
     changesDir: true,
   }),
   'user revoke': defineCommand({
-    summary: 'revoke roles from a user; their certificates stay valid',
-    arguments: { '<name>': 'user name', '<roles...>': 'roles of the user' },
-    options: jsonOption,
-    examples: { 'quorate user revoke ann app-writer': 'takes effect immediately' },
+    summary: 'revoke prefixes or roles from a user; their certificates stay valid',
+    arguments: { '<name>': 'user name', '[roles...]': 'roles of the user' },
+    options: { ...prefixOptions, ...jsonOption },
+    examples: { 'quorate user revoke ann --write /billing/': 'ann keeps any read access', 'quorate user revoke ann app-writer': 'takes effect immediately' },
     changesDir: true,
   }),
   'user remove': defineCommand({

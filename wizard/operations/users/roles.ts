@@ -1,5 +1,7 @@
 // Creates, changes and removes one role, in the plan and in the store. All of this is safe to repeat, and needs DIR's lock.
 
+import { ownRolesOf } from './own-role.js';
+import { tryAsRoot } from '../credentials/observe.js';
 import { type EtcdClient, withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
@@ -28,7 +30,7 @@ import { pluralize, quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
-import type { Workspace } from '../../workspace.js';
+import { type Workspace, reopenWorkspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { beginHistory } from '../credentials/grants.js';
 import { applyPlanFiles } from '../plan-files.js';
@@ -88,7 +90,7 @@ async function changeRole(
   );
 }
 
-const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>
+export const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>
   toEffectivePermissions(permissions.map(fromPlanPermission));
 
 const maxHoldersShown = 10;
@@ -134,7 +136,7 @@ export async function addRole(session: Session, role: Role): Promise<EffectivePe
   return changeRole(session, role.name, edit, () => role.permissions.map(fromPlanPermission));
 }
 
-const isSameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
+export const isSameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 
 /** @throws WizardError `answer-refused`, `not-running` */
 export function grantPermissions(session: Session, { name, permissions }: Role): Promise<EffectivePermissions> {
@@ -152,7 +154,7 @@ export function grantPermissions(session: Session, { name, permissions }: Role):
 }
 
 /** What is left of permissions without those for exactly the ranges of `revoked`. */
-function without<Item extends { readonly access: Access }>(
+export function withoutPermissions<Item extends { readonly access: Access }>(
   held: readonly Item[],
   revoked: readonly PlanPermission[],
   rangeOf: (item: Item) => Permission,
@@ -193,7 +195,7 @@ const readStoredRole = ({ plan, dir, signal }: Workspace, name: string): Promise
 export async function revokePermissions(session: Session, { name, permissions }: Role): Promise<EffectivePermissions> {
   const plan = await previewPlanEdit(session.dir, (text) => text);
   const planned = requireRole(plan, name).permissions;
-  const left = without(planned, permissions, fromPlanPermission);
+  const left = withoutPermissions(planned, permissions, fromPlanPermission);
   const overlapping = left.filter((each) => permissions.some((revoked) => overlaps(revoked, each)));
   // After an interrupted run, only the store has the revoked permission.
   const stored = overlapping.length === 0 ? [] : await readStoredRole(openWorkspace(session, plan), name);
@@ -207,10 +209,18 @@ export async function revokePermissions(session: Session, { name, permissions }:
       `the role ${quoteIfNeeded(name)} would still have ${formatPermissions(rightsIn(conflicting)).join(', ')}; nothing was changed`,
       `${permissions.every(isHeld) ? '' : 'it has no permission for exactly the given prefix; '}to narrow a permission, first grant the prefixes to keep, then revoke it`,
     );
+  return narrowRole(session, { name, permissions });
+}
+
+/** Removes the permissions for exactly these ranges, even if others cover them. @throws WizardError `not-running` */
+export async function narrowRole(session: Session, { name, permissions }: Role): Promise<EffectivePermissions> {
+  const plan = await previewPlanEdit(session.dir, (text) => text);
+  const left = withoutPermissions(requireRole(plan, name).permissions, permissions, fromPlanPermission);
+  const overlapping = left.filter((each) => permissions.some((revoked) => overlaps(revoked, each)));
   const edit: PlanEdit = (text) => withPermissions(text, { name, permissions: left });
   // The store lacks permissions that a wider one has covered so far.
   return changeRole(session, name, edit, (held) => [
-    ...without(held, permissions, (each) => each),
+    ...withoutPermissions(held, permissions, (each) => each),
     ...overlapping
       .filter((each) => coversPermissions(toEffectivePermissions(held), rightsIn([each])))
       .map(fromPlanPermission),
@@ -258,9 +268,45 @@ export async function removeRole(workspace: Workspace, name: string): Promise<vo
     throw invalidAnswerError(describeHolders(holders, name), `first, for each: ${command('user revoke NAME', name)}`);
   const edited = openWorkspace(workspace, await editPlan(dir, edit, () => givenByPortal(name)));
   await applyPlanFiles(edited, { users: [] });
-  await changeStoreAsRoot(edited, async (client) => {
-    const site = await siteOf(client, signal);
-    const deletion = await planRoleChange(site, [name], () => undefined);
-    await applyAccessChange(site, { ...deletion, decisions: removalEvents(facts, name) });
+  await deleteStoreRole(workspace, name);
+}
+
+function deleteStoreRole(workspace: Workspace, name: string): Promise<void> {
+  const { plan, dir, signal } = workspace;
+  return changeStoreAsRoot(workspace, (client) =>
+    withTimeout(timeoutMs, signal, async (late) => {
+      const site = await openDirSite(client, { plan, dir, now: workspace.now(), signal: late, copies: 'all' });
+      const deletion = await planRoleChange(site, [name], () => undefined);
+      await applyAccessChange(site, { ...deletion, decisions: removalEvents(deletion.facts, name) });
+    }),
+  );
+}
+
+/** For a role that no user has. The plan comes last, because a repeated command finds the role by its owner there. */
+export async function deleteUnusedRole(session: Session, name: string): Promise<void> {
+  await deleteStoreRole(await reopenWorkspace(session), name);
+  const plan = await editPlan(session.dir, (text) => withoutRole(text, name));
+  await applyPlanFiles(openWorkspace(session, plan), { users: [] });
+}
+
+/** Only the store knows all users of a role. @throws WizardError `not-running` */
+export async function readAllAccess(workspace: Workspace): Promise<AccessFacts> {
+  const { plan, dir } = workspace;
+  const facts = await tryAsRoot(workspace, async (client, signal) =>
+    readAccessFacts(await openDirSite(client, { plan, dir, now: workspace.now(), signal, copies: 'all' })),
+  );
+  if (!('unknown' in facts)) return facts;
+  throw new WizardError('not-running', `the users and roles of the store can't be read: ${facts.unknown}`, {
+    hint: 'start the cluster, then run the same command again',
   });
+}
+
+/** Call it once the user has left the plan and the store. @throws WizardError `not-running` */
+export async function removeOwnRoles(workspace: Workspace, user: string): Promise<void> {
+  const { plan, report } = workspace;
+  if (plan.access.roles.every(({ owner }) => owner !== user)) return;
+  for (const { name } of ownRolesOf(plan, await readAllAccess(workspace), user)) {
+    await deleteUnusedRole(workspace, name);
+    report.say(`removed the role ${quoteIfNeeded(name)}, which only ${user} had`);
+  }
 }

@@ -1,5 +1,6 @@
 // Grants and revokes a user's role: in the plan, or in the history for a role that was requested; and in the store.
 
+import { type WizardError } from '../../errors/errors.js';
 import { withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import type { NewAccessEvent } from '../../access/history/events.js';
@@ -31,6 +32,15 @@ export interface RoleChange {
 
 const timeoutMs = 30_000;
 
+export const rootUnchangeableError = (): WizardError =>
+  invalidAnswerError('root always has all permissions', 'choose another user');
+
+export const followsGroupsError = (user: string): WizardError =>
+  invalidAnswerError(`the roles of ${user} follow their groups`, 'change the groups at the provider, or portal.signIn in the plan');
+
+export const unknownUserError = (user: string, known: readonly string[]): WizardError =>
+  invalidAnswerError(`there is no user ${quoteValue(user)}`, didYouMean(user, known) ?? `${command('user list')} shows all users`);
+
 function changedUser(user: User, { role, kind, until }: RoleChange): User {
   const others = Object.entries(user.until ?? {}).filter(([name]) => name !== role);
   return {
@@ -53,15 +63,9 @@ async function recordRequested({ plan, dir }: Workspace, change: RoleChange, now
   if (isPlanned && present?.source !== 'request') return;
   if (!approvedUsers(history).has(user) && present?.source !== 'request') {
     if (open.some(({ source }) => source === 'sign-in'))
-      throw invalidAnswerError(
-        `the roles of ${user} follow their groups`,
-        'change the groups at the provider, or portal.signIn in the plan',
-      );
+      throw followsGroupsError(user);
     const names = [...usersOf(plan).map(({ name }) => name), ...approvedUsers(history).keys()];
-    throw invalidAnswerError(
-      `there is no user ${quoteValue(user)}`,
-      didYouMean(user, names) ?? `${command('user list')} shows all users`,
-    );
+    throw unknownUserError(user, names);
   }
   const until = change.until && new Date(parseExpiry(change.until)).toISOString();
   const isDone = kind === 'granted' ? present?.source === 'request' && present.until === until : present === undefined;
@@ -78,7 +82,7 @@ export async function changeUserRole(workspace: Workspace, change: RoleChange): 
   const { plan: before, dir, signal } = workspace;
   const now = workspace.now();
   const { user: name, role, kind } = change;
-  if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
+  if (name === rootUserAndRole) throw rootUnchangeableError();
   const isKnown = (await openHistoryFile(dir).read()).some((event) => event.user === name && event.role === role);
   // A role that was granted directly in the store need not be in the plan.
   if (role !== rootUserAndRole && (kind === 'granted' || !isKnown)) requireRole(before, role);

@@ -71,7 +71,9 @@ function chooseDevice(devices: readonly Device[], { device: wanted, user }: Opti
   const own = devices.filter((each) => user === undefined || each.user === user);
   // Users choose device names, so ids take precedence: a name must not shadow another device's id.
   const byId = own.filter((each) => id.length >= 4 && (each.id.startsWith(id) || each.keyId?.startsWith(id)));
-  const matching = byId.length > 0 ? byId : own.filter(({ name }) => name === wanted);
+  const byName = own.filter(({ name }) => name === wanted);
+  const byUser = own.filter((each) => each.user === wanted);
+  const matching = [byId, byName].find((found) => found.length > 0) ?? byUser;
   const active = matching.filter(({ state }) => state !== 'revoked');
   const [found, ...more] = active.length > 0 ? active : matching.slice(0, 1);
   if (found === undefined)
@@ -81,7 +83,7 @@ function chooseDevice(devices: readonly Device[], { device: wanted, user }: Opti
   if (more.length > 0)
     throw usageError(
       `${quoteValue(wanted)} matches ${active.slice(0, 10).map(title).join(', ')}${active.length > 10 ? ` and ${active.length - 10} more` : ''}`,
-      'name one by its id, or its user with --user',
+      matching === byUser ? 'name one by its id' : 'name one by its id, or its user with --user',
     );
   return found;
 }

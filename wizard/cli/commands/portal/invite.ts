@@ -1,3 +1,4 @@
+import { checkInvitees, givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import { join } from 'node:path';
 import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning } from '../../../access/records/synchronize.js';
@@ -14,9 +15,7 @@ import { formatEndDate } from '../../../plan/until.js';
 import {
   addPortal,
   type CreatedInvitation,
-  checkInvitees,
   type Invitations,
-  type Invitee,
   invite as inviteUsers,
   parseLinkLifetime,
 } from '../../../portal/invite.js';
@@ -85,7 +84,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.warn(
       `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, dir))}`,
     );
-  if (!invitations.authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
+  if (!invitations.authIsOn) terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
   if (!invitations.complete) terminal.warn(portalUnreachableWarning());
   const access = await checkResultingAccess(context, before, invitees, invitations);
 
@@ -108,9 +107,9 @@ async function ensurePortal(
 ): Promise<{ readonly plan: Plan; readonly portal: PortalSettings }> {
   const isNew = before.portal === undefined;
   // A rejected invitation must not add or start a portal.
-  if (isNew || isGuided) await checkInvitees(context.dir, invitees, context.now());
+  if (isNew || isGuided) await checkInvitees(context, invitees);
   const guide = isGuided ? await import('./offer.js') : undefined;
-  const plan = await addPortal(context, isNew ? await guide?.placeNewPortal(before) : {});
+  const plan = await addPortal(context, isNew ? await guide?.placeNewPortal(before, context.dir) : {});
   const { portal } = plan;
   if (portal === undefined) throw new Error('the plan has no portal');
   await guide?.offerToStartPortal(context, plan, portal);
@@ -126,7 +125,7 @@ async function checkResultingAccess(
 ): Promise<readonly UserAccess[]> {
   const names = invited.map(({ name }) => name);
   const observed = await observeUserAccess(await reopenWorkspace(context), names);
-  const withRoles = new Set(invitees.flatMap(({ name, roles }) => (roles.length > 0 ? name : [])));
+  const withRoles = new Set(invitees.filter(givesAccess).map(({ name }) => name));
   for (const each of invited.filter(({ name }) => withRoles.has(name))) {
     warnOfNamesake(context, before, each);
     warnOfKeptRoles(context, observed?.of(each.name));
