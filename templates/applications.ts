@@ -1,6 +1,7 @@
 // The settings with which applications connect to a cluster.
 
 import { stringify } from 'yaml';
+import { markdownCode, quoteShellIfNeeded } from './quoting.js';
 
 export interface ApplicationConnection {
   /** `https://HOST:PORT` */
@@ -28,6 +29,10 @@ export const patroniSettings = ({ endpoints, ca, certificate, key }: Application
     },
   });
 
+/** Replaces the password or its placeholder, if the settings have one. */
+export const withSettingsPassword = (settings: string, password: string): string =>
+  settings.replace(/(?<=\n {2}password: )[^\n]*/, () => JSON.stringify(password));
+
 /** For a server block of the Corefile. */
 export function corednsSettings({ endpoints, ca, certificate, key }: ApplicationConnection): string {
   const files = [certificate, key, ca].map((path) => (/\s/.test(path) ? JSON.stringify(path) : path));
@@ -37,3 +42,31 @@ export function corednsSettings({ endpoints, ca, certificate, key }: Application
 /** For traefik.yml. */
 export const traefikSettings = ({ endpoints, ca, certificate, key }: ApplicationConnection): string =>
   toYaml({ providers: { etcd: { endpoints: addressesOf(endpoints), tls: { ca, cert: certificate, key } } } });
+
+export interface ApplicationGuide {
+  readonly title: string;
+  /** The name of the settings in the kit. */
+  readonly file: string;
+  /** The application's own configuration. */
+  readonly target: string;
+  /** The files that the settings name, and the folder in which they expect them. */
+  readonly files: readonly string[];
+  readonly folder: string;
+  /** The account that usually runs the application. */
+  readonly account: string;
+  readonly note?: string;
+}
+
+/** The first section of its kit's README. */
+export function applicationGuide({ title, file, target, files, folder, account, note }: ApplicationGuide): string {
+  const [destination, ...sources] = [folder, ...files].map(quoteShellIfNeeded);
+  return `## ${title}
+
+Copy this folder to each machine that runs ${title}. There, install the files for the account that runs it, here ${markdownCode(account)}:
+
+    sudo install -D -m 600 -o ${account} -t ${destination} ${sources.join(' ')}
+
+Then add the settings in ${markdownCode(file)} to ${target}. If you install the files elsewhere, change the paths in them.
+After a renewal, install the new files and restart ${title}.
+${note === undefined ? '' : `\n${note}\n`}`;
+}

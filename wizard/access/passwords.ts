@@ -1,10 +1,10 @@
-import { type AdminLogin, adoptedLogin, pendingLogin } from '../workspace/admin-login.js';
-import { quoteIfNeeded } from '../util/format.js';
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { quoteIfNeeded } from '../util/format.js';
+import { type AdminLogin, adoptedLogin, pendingLogin } from '../workspace/admin-login.js';
 import { kitFiles } from '../workspace/layout.js';
 import { generatePassword, readPassword } from '../workspace/passwords.js';
 import { moveToRetired } from '../workspace/set-aside.js';

@@ -5,6 +5,7 @@ import { certificateKind, keyPairKind } from './kinds/certificate.js';
 import { clientAuthorityKind } from './kinds/client-authority.js';
 import { copyKind } from './kinds/copy.js';
 import { crlKind, fileKind, folderKind, passwordKind, trustBundleKind } from './kinds/files.js';
+import { settingsKind } from './kinds/settings.js';
 import { surplusKind } from './kinds/surplus.js';
 
 /** All kinds of artifacts, by the field `kind`. A new one is a file in kinds/ and an entry here. */
@@ -17,6 +18,7 @@ const kinds = {
   file: fileKind,
   folder: folderKind,
   password: passwordKind,
+  settings: settingsKind,
   surplus: surplusKind,
   trust: trustBundleKind,
   'client-authority': clientAuthorityKind,

@@ -3,10 +3,12 @@ import { isMlDsa, privateMode } from '#pki';
 import { type Kit, kitEnvironment, kitLoginLine, kitReadme, markdownCode } from '#templates';
 import { readableExample } from '../access/example.js';
 import { fromPlanPermission, toEffectivePermissions } from '../client/permissions.js';
+import { hasApplication } from '../plan/applications.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { userValidity } from '../plan/validity.js';
 import { kitFiles, kitFolder } from '../workspace/layout.js';
+import { applicationArtifacts, applicationReadme } from './application-kit.js';
 import { privateFolderMode } from './artifact.js';
 import type { Artifact } from './kinds.js';
 import { addRelocation } from './kit-relocation.js';
@@ -49,6 +51,7 @@ function kitOf(plan: Plan, user: User, dir: string): Kit {
     needsMlDsa: [plan.pki, ...plan.members, user].some(({ keyType }) => isMlDsa(keyType)),
     permissions: permissions.map(words),
     isRoot,
+    ...(hasApplication(user) && { applicationText: applicationReadme(plan, user) }),
     ...(example === undefined ? {} : { example }),
   };
 }
@@ -73,6 +76,7 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
     ...(user.password ? [{ kind: 'password', path: files.password, user: user.name } as const] : []),
     { kind: 'trust', path: files.ca, withServerCas: true },
     certificateOf(plan, user),
+    ...(hasApplication(user) ? applicationArtifacts(plan, user) : []),
     {
       kind: 'file',
       path: files.environment,

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { listFolder, listSubfolders, pathExists } from '#pki';
-import { type Member, type Plan, usersOf } from '../plan/plan.js';
+import { applicationNames, applications } from '../plan/applications.js';
+import { kitUsersOf, type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engineNames, runModes } from '../plan/values.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
@@ -14,6 +15,7 @@ import {
   portalFolder,
 } from '../workspace/layout.js';
 import { readMemberPid } from '../workspace/pid-files.js';
+import { applicationFiles } from './application-kit.js';
 import type { SurplusArtifact } from './kinds/surplus.js';
 import type { Artifact } from './kinds.js';
 import { memberArtifacts } from './members.js';
@@ -44,6 +46,7 @@ export async function findSurplusArtifacts(
   );
   const candidates = [
     ...(keepUserFiles ? [] : await kitsOfOthers(plan, dir)),
+    ...(keepUserFiles ? [] : await filesOfOtherApplications(plan, dir)),
     ...(await treesOfOthers(plan, dir)),
     ...(keepUserFiles && plan.portal === undefined ? [] : portalsElsewhere(plan)),
     ...ofMembers.flat(),
@@ -71,6 +74,21 @@ async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
     title: `client kit of ${quoteIfNeeded(name)}`,
     because: 'not in the plan',
   }));
+}
+
+/** The settings show that Quorate created the other files. */
+async function filesOfOtherApplications(plan: Plan, dir: string): Promise<Candidate[]> {
+  const ofUsers = await mapConcurrent(kitUsersOf(plan), async (user) => {
+    const { name } = user;
+    const present = await listFolder(join(dir, kitFolder(name)));
+    const own = Object.values(kitFiles(name));
+    return applicationNames
+      .filter((application) => application !== user.application && present.includes(applications[application].file))
+      .flatMap((application) => Object.values(applicationFiles({ name, application })))
+      .filter((path) => !own.includes(path))
+      .map((path) => ({ path, title: `file in the kit of ${name}`, because: 'only needed for another application' }));
+  });
+  return ofUsers.flat();
 }
 
 async function treesOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {

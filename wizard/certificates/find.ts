@@ -9,6 +9,7 @@ import {
 } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { certificateOwner, gatewayQuery } from '../plan/gateway-certificate.js';
 
 /**
  * The matching entries of all ledgers, in order. Certificates of the portal may be in several, and are returned once.
@@ -34,6 +35,8 @@ export function findLedgerEntries(ledgers: readonly Ledger[], wanted: string, no
   const exact = serial === undefined ? undefined : ledgers.map((ledger) => ledger.find(serial)).find(Boolean);
   if (exact !== undefined) return [exact];
   const named = [...selectFromLedgers(ledgers, { now, subject: wanted, order: 'issue', reverse: true })];
+  const gateways = [...selectFromLedgers(ledgers, { now, ...gatewayQuery, order: 'issue', reverse: true })];
+  named.push(...gateways.filter((entry) => certificateOwner(entry) === wanted.replace(/\/gateway$/, '')));
   const valid = named.filter((entry) => stateOf(entry, now) === 'issued');
   if (named.length > 0) return valid.length > 0 ? valid : named.slice(0, 1);
   throw noSuchCertificate(ledgers, wanted, serial);
@@ -69,6 +72,5 @@ function noSuchCertificate(ledgers: readonly Ledger[], wanted: string, serial: s
   return new WizardError('no-such-certificate', what, { wanted, hint });
 }
 
-/** The common name, or the first other name of a certificate without one. */
-export const ledgerEntryName = ({ subject, names }: LedgerEntry): string =>
-  subject === '' ? (names[0] ?? '-') : subject;
+/** Its owner, or the first other name of a certificate without one. */
+export const ledgerEntryName = (entry: LedgerEntry): string => certificateOwner(entry) || (entry.names[0] ?? '-');

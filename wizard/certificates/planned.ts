@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
+import { applicationFiles } from '../artifacts/application-kit.js';
+import { isGatewayUser } from '../plan/applications.js';
 import { hasHostUpkeep, kitUsersOf, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, memberFiles, memberFolder, upkeepFiles } from '../workspace/layout.js';
 
 /** A certificate that the plan asks for, with its files in DIR. */
 interface Planned extends BundlePaths {
-  /** A user, `MEMBER/server`, `MEMBER/peer` or `MEMBER/admin`. */
+  /** A user, `USER/gateway`, `MEMBER/server`, `MEMBER/peer` or `MEMBER/admin`. */
   readonly name: string;
   readonly use: 'server' | 'peer' | 'client';
   readonly commonName: string;
@@ -36,5 +38,10 @@ export function plannedCertificates(plan: Plan, dir: string, users = kitUsersOf(
     );
     return { certificate, key, ca, name: `${name}/admin`, use: 'client', commonName: rootUserAndRole } as const;
   });
-  return [...ofMembers, ...ofHosts, ...ofUsers];
+  const ofGateways = users.filter(isGatewayUser).map((user): Planned => {
+    const { certificate, key, ca } = applicationFiles(user);
+    const files = { certificate: join(dir, certificate), key: join(dir, key), ca: join(dir, ca) };
+    return { ...files, name: `${user.name}/gateway`, use: 'client', commonName: '' };
+  });
+  return [...ofMembers, ...ofHosts, ...ofUsers, ...ofGateways];
 }

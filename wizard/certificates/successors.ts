@@ -1,6 +1,7 @@
 // A renewal leaves the previous certificate valid, so the ledger alone does not tell which one is current.
 
 import { haveSameKey, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { certificateOwner } from '../plan/gateway-certificate.js';
 import type { Plan } from '../plan/plan.js';
 import { withDirLedgers } from '../workspace/authority.js';
 import { findCertificatePem, selectFromLedgers } from './find.js';
@@ -10,10 +11,11 @@ import { listCertificates, readCertificates } from './managed.js';
 /** Limits the work for a name with many certificates. */
 const maxCompared = 20;
 
-function findNewer(ledgers: readonly Ledger[], { subject, profile, at }: LedgerEntry, now: Date): LedgerEntry[] {
+function findNewer(ledgers: readonly Ledger[], entry: LedgerEntry, now: Date): LedgerEntry[] {
+  const { subject, profile, at } = entry;
   const newest: LedgerEntry[] = [];
   for (const each of selectFromLedgers(ledgers, { now, subject, profiles: [profile], order: 'issue', reverse: true }))
-    if (newest.push(each) === maxCompared) break;
+    if (certificateOwner(each) === certificateOwner(entry) && newest.push(each) === maxCompared) break;
   return newest.filter((each) => each.at > at && stateOf(each, now) === 'issued');
 }
 

@@ -17,10 +17,12 @@ import { hasHostUpkeep, type Plan, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { openWorkspace } from '../workspace.js';
-import { printConnectionSettings } from './connection-settings.js';
+import { pointToApplicationKits, printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
 
-export function printInstallInstructions({ terminal, dir }: Context, plan: Plan, release: ReleaseOptions = {}): void {
+export function printInstallInstructions(context: Context, plan: Plan, release: ReleaseOptions = {}): void {
+  const { terminal, dir } = context;
+  pointToApplicationKits(context, plan);
   const { intro, lines } = runtimeFor(plan).texts.firstStart(dir, releaseWords(release));
   terminal.say(intro);
   terminal.snippet(lines.map((line) => terminal.typed(line)));

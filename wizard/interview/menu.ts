@@ -3,7 +3,8 @@
 import type { Context } from '../cli/command.js';
 import { readPlan } from '../cli/commands/plan-file.js';
 import { prompter } from '../cli/prompts/ask.js';
-import { backAnswer, createChoiceQuestion } from '../cli/prompts/question.js';
+import { askForCommand } from '../cli/prompts/dialogue.js';
+import { backAnswer, createChoiceQuestion, type Question } from '../cli/prompts/question.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { observeHealth } from '../operations/health/observe.js';
 import { findProblems } from '../operations/health/problems.js';
@@ -16,7 +17,7 @@ import { concludeInstallation, setUpRenewal } from './install.js';
 import type { MenuTask } from './questions/task.js';
 import { statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
 import { installTask, problemLines, scheduleTask, stateLine, suggestTasks } from './questions/unfinished.js';
-import { askForCommand, attempt } from './run-task.js';
+import { attempt } from './run-task.js';
 
 /** An entry of the menu. `run` resolves to `back` if the user went back before anything happened. */
 interface Entry {
@@ -49,11 +50,14 @@ function taskEntry(context: Context, plan: Plan, task: MenuTask): Entry {
   return {
     ...task,
     async run() {
-      const words = await askForCommand(context, task);
+      const words = await askForCommand(context.terminal, task);
       return words === backAnswer ? words : attempt(context, () => perform(words));
     },
   };
 }
+
+/** The menu would push a task's result off the screen. */
+const returnQuestion: Question = { kind: 'yes-no', id: 'menu', message: 'Back to the menu?', default: true };
 
 const quit = Symbol('quit');
 
@@ -88,5 +92,6 @@ export async function runMenu(context: Context): Promise<ExitCode> {
     ];
     if ((await runEntry('What do you want to do?', entries, false)) === quit) return exitCodes.done;
     terminal.showNextSteps();
+    if ((await prompter.ask(returnQuestion, true)) === false) return exitCodes.done;
   }
 }

@@ -12,7 +12,6 @@ import { probePort, withFreePorts } from '../runtime/ports.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
 import { waitOptions } from '../workspace/session.js';
 import { missingLocalEtcd } from './checks.js';
-import { issueGatewayCertificate } from './connection-settings.js';
 import { interviewForSetup, type Setup } from './conversation.js';
 import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
 import { answersFromOptions } from './given-answers.js';
@@ -47,7 +46,6 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
     context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
-  await issueGatewayCertificate(context, plan);
   if (!starts) printInstallInstructions(context, plan, release);
   else if (runsLocally(plan)) await startOnThisMachine(context, plan);
   else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks);

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import pLimit from 'p-limit';
 import { publicMode, readText, readTextIfPresent, replaceFile } from '#pki';
 import { exitCodes, WizardError } from '../errors/errors.js';
+import { usageError } from '../errors/usage.js';
 import { applyChanges, planApply } from '../operations/apply/apply.js';
 import { listChanges } from '../operations/apply/changes.js';
 import { stopCluster } from '../operations/apply/scoped/up.js';
@@ -16,11 +17,16 @@ import { observeHealth } from '../operations/health/observe.js';
 import { summarizeHealth } from '../operations/health/summary.js';
 import { explainGrantExpiry } from '../operations/timer/grant-expiry.js';
 import { addUsers, authDisabledWarning, verifyAddedUsers } from '../operations/users/add.js';
+import { describeNewUser, parseApplication } from '../operations/users/new-user.js';
 import { removeUser } from '../operations/users/remove.js';
+import { grantUserPermissions, revokeUserPermissions } from '../operations/users/user-permissions.js';
 import { parsePlan, parsePlanText } from '../plan/parse.js';
+import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl } from '../plan/plan.js';
 import { printPlan } from '../plan/print.js';
-import { resolveEndDate } from '../plan/until.js';
+import { noEndDate, resolveEndDate } from '../plan/until.js';
+import { accessTypes } from '../plan/values.js';
+import { probeMembers } from '../probes/members.js';
 import { requireNoRefutation } from '../probes/verification.js';
 import { readDirKeyType } from '../workspace/key-type.js';
 import { kitFiles, planFile } from '../workspace/layout.js';
@@ -34,8 +40,10 @@ import type {
   ClientKit,
   Cluster,
   ClusterStatus,
+  GrantOptions,
   OpenClusterOptions,
   OperationOptions,
+  PrefixOptions,
 } from './types.js';
 
 async function writePlan({ dir, signal }: Session, given: string | object): Promise<void> {
@@ -68,13 +76,38 @@ const notRunning = (what: string, reason: string): WizardError =>
     hint: 'start the cluster with apply(), then repeat this call',
   });
 
+const permissionsOf = (options: PrefixOptions): readonly PlanPermission[] =>
+  accessTypes.flatMap((access) => (options[access] ?? []).map((prefix) => ({ access, prefix })));
+
+async function changePrefixes(
+  workspace: Workspace,
+  verb: 'grant' | 'revoke',
+  user: string,
+  options: GrantOptions,
+): Promise<void> {
+  const { report, engine } = workspace;
+  const permissions = permissionsOf(options);
+  if (permissions.length === 0) throw usageError(`${verb}: no prefix is given`, 'set read, write or readwrite');
+  const until = resolveEndDate('until', options.until, workspace.now());
+  const change = verb === 'grant' ? grantUserPermissions : revokeUserPermissions;
+  const probe = await change(workspace, { user, permissions, until });
+  requireNoRefutation(report, await probeMembers(workspace, [probe]));
+  if (until !== undefined) await explainGrantExpiry(workspace);
+  if (verb === 'revoke' && !engine.closesRevokedConnections)
+    report.warn(`open watches of ${user} continue until the members restart`);
+}
+
 async function createUser(workspace: Workspace, name: string, options: AddUserOptions): Promise<ClientKit> {
   const { dir, report } = workspace;
-  const { roles } = options;
+  const { roles = [] } = options;
+  const permissions = permissionsOf(options);
+  const application = parseApplication(options.application);
+  if ((options.roles ?? permissions[0] ?? application) === undefined)
+    throw usageError('addUser: the option "roles" is missing', 'give roles, prefixes or an application');
   const until = resolveEndDate('until', options.until, workspace.now());
-  const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
-  const user = { name, roles, ...ends, password: false };
-  const added = await addUsers(workspace, [user]);
+  const request = { name, roles, permissions, application, until, isPermanent: options.until === noEndDate };
+  const { user, newRole } = await describeNewUser(workspace, request);
+  const added = await addUsers(workspace, [user], newRole);
   const [{ plan, store }] = added;
   if (!store.reached) throw notRunning(`${name} is not in the store yet`, store.reason);
   requireNoRefutation(report, await verifyAddedUsers(workspace, added));
@@ -126,7 +159,11 @@ export async function createCluster(given: OpenClusterOptions): Promise<Cluster>
   return {
     changes: (call = {}) => read(call, readChanges),
     apply: (call = {}) => change('apply', call, applyAll),
-    addUser: (name, call) => change('user add', call, (workspace) => createUser(workspace, name, call)),
+    addUser: (name, call = {}) => change('user add', call, (workspace) => createUser(workspace, name, call)),
+    grant: (name, call = {}) =>
+      change('user grant', call, (workspace) => changePrefixes(workspace, 'grant', name, call)),
+    revoke: (name, call = {}) =>
+      change('user revoke', call, (workspace) => changePrefixes(workspace, 'revoke', name, call)),
     removeUser: (name, call = {}) => change('user remove', call, (workspace) => dropUser(workspace, name)),
     status: (call = {}) => read(call, readStatus),
     stop: () => inTurn(() => withSession({ dir: options.dir }, {}, stopLocalProcesses)),

@@ -1,6 +1,13 @@
 import { usageError } from '../errors/usage.js';
 import { CallChecker, ifGiven, listOf, objectWith, optional, text, textArgument } from './options.js';
-import type { AddUserOptions, Cluster, OpenClusterOptions, OperationOptions } from './types.js';
+import type {
+  AddUserOptions,
+  Cluster,
+  GrantOptions,
+  OpenClusterOptions,
+  OperationOptions,
+  PrefixOptions,
+} from './types.js';
 
 const checker = new CallChecker(usageError);
 
@@ -12,7 +19,10 @@ const openOptions = objectWith<OpenClusterOptions>({
   signal: optional,
 });
 const operationOptions = ifGiven(objectWith<OperationOptions>({ signal: optional }));
-const userOptions = objectWith<AddUserOptions>({ roles: listOf(text), until: ifGiven(text), signal: optional });
+const texts = ifGiven(listOf(text));
+const prefixFields = { read: texts, write: texts, readwrite: texts, signal: optional };
+const grantFields = { ...prefixFields, until: ifGiven(text) };
+const userOptions = objectWith<AddUserOptions>({ roles: texts, application: ifGiven(text), ...grantFields });
 
 async function open(options: OpenClusterOptions): Promise<Cluster> {
   // Programs that only issue certificates or connect do not load the operations.
@@ -21,6 +31,8 @@ async function open(options: OpenClusterOptions): Promise<Cluster> {
     changes: [operationOptions],
     apply: [operationOptions],
     addUser: [textArgument('name'), userOptions],
+    grant: [textArgument('name'), objectWith<GrantOptions>(grantFields)],
+    revoke: [textArgument('name'), objectWith<PrefixOptions>(prefixFields)],
     removeUser: [textArgument('name'), operationOptions],
     status: [operationOptions],
   });

@@ -18,10 +18,23 @@ export interface OpenClusterOptions extends OperationOptions {
   readonly onWarning?: (text: string) => void;
 }
 
-export interface AddUserOptions extends OperationOptions {
-  readonly roles: readonly string[];
-  /** When the roles end, as for `user add --until`: a date, a time with its zone, or a duration such as `30d`. */
+/** Key prefixes, by the access to them. */
+export interface PrefixOptions extends OperationOptions {
+  readonly read?: readonly string[];
+  readonly write?: readonly string[];
+  readonly readwrite?: readonly string[];
+}
+
+export interface GrantOptions extends PrefixOptions {
+  /** When the access ends, as for `user add --until`: a date, a time with its zone, or a duration such as `30d`. */
   readonly until?: string;
+}
+
+/** It needs roles, prefixes or an application. */
+export interface AddUserOptions extends GrantOptions {
+  readonly roles?: readonly string[];
+  /** As for `user add --for`. */
+  readonly application?: 'kubernetes' | 'patroni' | 'coredns' | 'traefik';
 }
 
 /** What any etcd client needs to connect as a user. It can be passed to `connect`. */
@@ -58,6 +71,10 @@ export interface Cluster {
   apply(options?: OperationOptions): Promise<{ readonly applied: readonly Change[]; readonly left: readonly Change[] }>;
   /** Adds the user to the plan and the store. For a user who has these roles already, it returns the existing kit. */
   addUser(name: string, options: AddUserOptions): Promise<ClientKit>;
+  /** Like `quorate user grant` with prefixes. No other user's access changes. */
+  grant(name: string, options: GrantOptions): Promise<void>;
+  /** Like `quorate user revoke` with prefixes. */
+  revoke(name: string, options: PrefixOptions): Promise<void>;
   /** Revokes the user's certificates, and deletes the user from the store and the plan. */
   removeUser(name: string, options?: OperationOptions): Promise<void>;
   status(options?: OperationOptions): Promise<ClusterStatus>;

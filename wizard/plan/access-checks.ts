@@ -3,6 +3,7 @@ import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningF
 import { command } from '../errors/hints.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
+import { isGatewayUser } from './applications.js';
 import { confusableSkeleton } from './look-alikes.js';
 import { checkDuplicateNames } from './member-checks.js';
 import type { PlanCheck, PlanParts } from './parts.js';
@@ -31,6 +32,7 @@ export const userChecks: readonly PlanCheck[] = [
   usersLikeHosts,
   keysElsewhere,
   passwordsNeeded,
+  applicationKits,
 ];
 
 /**
@@ -180,6 +182,15 @@ function passwordsNeeded({ users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => value.needsPassword === true && !value.password)
     .map(({ path }) => errorFinding([...path, 'needsPassword'], 'needs password: true'));
+}
+
+function applicationKits({ users }: PlanParts): PlanFinding[] {
+  return users.flatMap(({ path, value }) => {
+    const at = [...path, 'application'];
+    if (value.application !== undefined && value.key !== undefined)
+      return [errorFinding(at, `an application's kit needs its key, which is not possible with key: ${value.key}`)];
+    return isGatewayUser(value) && !value.password ? [errorFinding(at, 'needs password: true')] : [];
+  });
 }
 
 function usersWithoutRoles({ users }: PlanParts): PlanFinding[] {

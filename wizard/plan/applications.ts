@@ -1,9 +1,10 @@
-// The applications that the wizard sets up a cluster for.
+// The applications whose settings a client kit can have.
 
-import { type Plan, rootUserAndRole } from './plan.js';
+import { type Plan, rootUserAndRole, type User } from './plan.js';
 import { rolePresets } from './presets.js';
+import { applicationNames } from './values.js';
 
-export const applicationNames = ['kubernetes', 'patroni', 'coredns', 'traefik'] as const;
+export { applicationNames };
 export type ApplicationName = (typeof applicationNames)[number];
 
 export interface Application {
@@ -11,16 +12,43 @@ export interface Application {
   readonly user: string;
   /** It uses the JSON gateway, which takes a password and a certificate without a common name. */
   readonly usesGateway?: true;
+  /** The name of its settings in the kit, and the configuration that they belong in. */
+  readonly file: string;
+  readonly target: string;
+  /** The account that usually runs it. */
+  readonly account: string;
+  readonly note?: string;
 }
 
 /** The common name that kubeadm gives the API server's certificate. */
 export const apiServerUser = 'kube-apiserver-etcd-client';
 
 export const applications: Readonly<Record<ApplicationName, Application>> = {
-  kubernetes: { title: 'Kubernetes', user: apiServerUser },
-  patroni: { title: 'Patroni', user: 'patroni', usesGateway: true },
-  coredns: { title: 'CoreDNS', user: 'coredns' },
-  traefik: { title: 'Traefik', user: 'traefik' },
+  kubernetes: {
+    title: 'Kubernetes',
+    user: apiServerUser,
+    file: 'kubeadm-etcd.yaml',
+    target: 'kubeadm.yaml',
+    account: 'root',
+    note: 'Without kubeadm, give these values to kube-apiserver as --etcd-servers, --etcd-cafile, --etcd-certfile and --etcd-keyfile.',
+  },
+  patroni: {
+    title: 'Patroni',
+    user: 'patroni',
+    usesGateway: true,
+    file: 'patroni-etcd.yml',
+    target: 'patroni.yml',
+    account: 'postgres',
+    note: 'These settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up.',
+  },
+  coredns: {
+    title: 'CoreDNS',
+    user: 'coredns',
+    file: 'coredns-etcd.conf',
+    target: 'a server block of the Corefile',
+    account: 'coredns',
+  },
+  traefik: { title: 'Traefik', user: 'traefik', file: 'traefik-etcd.yml', target: 'traefik.yml', account: 'traefik' },
 };
 
 /** Its user, with the role of its preset. The API server is root, as with `quorate kubeadm`. */
@@ -29,12 +57,24 @@ export function applicationAccess(name: ApplicationName): Plan['access'] {
   const preset = rolePresets[name];
   return {
     roles: preset === undefined ? [] : [{ name, permissions: preset.permissions }],
-    users: [{ name: user, roles: [preset === undefined ? rootUserAndRole : name], password: usesGateway }],
+    users: [
+      { name: user, roles: [preset === undefined ? rootUserAndRole : name], password: usesGateway, application: name },
+    ],
   };
 }
 
-/** The application whose user is in the plan. */
+export type ApplicationUser = User & { readonly application: ApplicationName };
+
+export const hasApplication = (user: User): user is ApplicationUser => user.application !== undefined;
+
+export const applicationUsersOf = ({ access }: Plan): readonly ApplicationUser[] => access.users.filter(hasApplication);
+
+export const isGatewayUser = (user: User): user is ApplicationUser =>
+  hasApplication(user) && applications[user.application].usesGateway === true;
+
+/** The first application that has a user. In plans of 0.5.0 and earlier, only the user's name shows it. */
 export const applicationOf = ({ access }: Plan): ApplicationName | undefined =>
+  access.users.find(hasApplication)?.application ??
   applicationNames.find((name) => {
     const { user, usesGateway } = applications[name];
     return access.users.some((each) => each.name === user && each.key === undefined && (each.password || !usesGateway));

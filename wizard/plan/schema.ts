@@ -36,6 +36,7 @@ import { systemdSchema } from './unit-schema.js';
 import { expiryRule } from './until.js';
 import {
   accessTypes,
+  applicationNames,
   authorityKinds,
   cipherSuites,
   defaultPki,
@@ -125,6 +126,8 @@ export const userSchema = z.strictObject({
   password: z.boolean().default(false),
   /** The cluster ignores the names in certificates, so the kit's settings sign in with the password. */
   needsPassword: z.boolean().exactOptional(),
+  /** The kit also has this application's settings, and the files that they name. */
+  application: z.enum(applicationNames).exactOptional(),
   /** For applications: the certificate lasts as long as the CA, instead of `pki.certDays`. */
   longLived: z.boolean().exactOptional(),
   /** Key type of the certificate; by default the plan's. */

@@ -15,8 +15,8 @@ export const isLongLived = ({ pki }: Plan): boolean => pki.longLived === true;
 export const machineValidity = (plan: Plan, days = plan.pki.certDays): PlannedValidity =>
   isLongLived(plan) ? untilCaExpires : { days };
 
-export function userValidity(plan: Plan, { name, longLived }: User): PlannedValidity {
-  if (longLived === undefined && name === apiServerUser) return machineValidity(plan);
+export function userValidity(plan: Plan, { name, longLived, application }: User): PlannedValidity {
+  if (longLived === undefined && (name === apiServerUser || application !== undefined)) return machineValidity(plan);
   return longLived === true ? untilCaExpires : { days: plan.pki.certDays };
 }
 

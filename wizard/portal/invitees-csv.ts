@@ -5,12 +5,12 @@ import { CsvError, parse } from 'csv-parse/sync';
 import { decodeText, readBytes } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import type { Invitee } from '../operations/users/invitees.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
-import type { Invitee } from '../operations/users/invitees.js';
 import { mayBeFutureDate } from './spreadsheet-dates.js';
 
 const maxBytes = 1024 * 1024;

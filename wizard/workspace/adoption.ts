@@ -11,7 +11,9 @@ import { StateSection } from './state.js';
  */
 export const adoptedHeader = '# Written by quorate adopt';
 
-const clientSchema = z.object({ name: z.string(), file: z.string(),
+const clientSchema = z.object({
+  name: z.string(),
+  file: z.string(),
   /** The file of its key, if that was given. */
   key: z.string().exactOptional(),
   usedForAdoption: z.boolean().exactOptional(),

@@ -7,8 +7,9 @@ import { synchronizePortal } from '../../../wizard/access/records/synchronize.js
 import type { Options } from '../../../wizard/cli/catalogue/options.js';
 import { chooseInvitees } from '../../../wizard/cli/commands/portal/invitees.js';
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
+import { checkInvitees } from '../../../wizard/operations/users/invitees.js';
 import type { Plan, Role } from '../../../wizard/plan/plan.js';
-import { checkInvitees, invite, parseLinkLifetime } from '../../../wizard/portal/invite.js';
+import { invite, parseLinkLifetime } from '../../../wizard/portal/invite.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
@@ -41,8 +42,9 @@ const copyDir = prepareDir(createPlan({ members: stopped, portal }));
 /** The plan as `quorate invite` would leave it on 1 January 2030. */
 async function previewInvitation(dir: string, given: Options<'invite'>): Promise<Plan> {
   const now = new Date('2030-01-01T12:00:00Z');
-  const invitees = await chooseInvitees({ ...createContext(dir), now: () => now }, given, false);
-  return previewPlanEdit(dir, await checkInvitees(dir, invitees, now));
+  const context = { ...createContext(dir), now: () => now };
+  const { edit } = await checkInvitees(context, await chooseInvitees(context, given, false));
+  return previewPlanEdit(dir, edit);
 }
 
 const roleCases = [
@@ -80,6 +82,7 @@ const invitationCases: readonly InvitationCase[] = [
       { name: user.name, role: ['ops', 'dev'], until: future },
       { ...user, until: { dev: future, ops: future } },
     ],
+    [{ name: user.name, role: ['ops', 'dev'], until: 'never' }, portalUser(user.name, user.roles)],
     [{ name: user.name, until: future }, /another device changes no end date/],
     [{ name: user.name, role: ['dev'] }, /already has the user .* with the roles dev, ops/],
     [{ name: user.name, role: ['dev', 'ops', 'root'] }, /already has the user/],
@@ -87,6 +90,11 @@ const invitationCases: readonly InvitationCase[] = [
   ]),
   [{ name: 'reduced' }, reduced],
   [{ name: 'reduced', role: ['dev', 'ops'] }, reduced],
+  [{ name: 'reduced', role: ['dev', 'ops'], until: future }, /role dev of reduced has ended/],
+  [{ name: 'reduced', role: ['dev', 'ops'], until: 'never' }, /role dev of reduced has ended/],
+  [{ name: 'temporary', until: 'never' }, /another device changes no end date/],
+  [{ name: 'list' }, /invite has no subcommand "list"/],
+  [{ name: 'list', role: ['dev'] }, portalUser('list', ['dev'])],
   [{ name: 'expired' }, /roles have all ended/],
   [{ name: 'expired', role: ['dev', 'ops'] }, /roles have all ended/],
   [{ name: 'expired', role: ['dev', 'ops'], until: future }, /roles have all ended/],
@@ -154,7 +162,9 @@ for (const [situation, inPlan, inStore, name] of [
     }
     const { users, roles } = (await previewInvitation(dir, { name: 'ann', read: ['/a/'] })).access;
     t.deepEqual(users[0]?.roles, [name]);
-    t.deepEqual(roles, [...inPlan.filter((each) => each.name !== name), role(name, '/a/')]);
+    const isNew = [...inPlan, ...inStore].every((each) => each.name !== name);
+    const proposed = { ...role(name, '/a/'), ...(isNew && { owner: 'ann' }) };
+    t.deepEqual(roles, [...inPlan.filter((each) => each.name !== name), proposed]);
   });
 
 test.serial('each invitation states the roles that the store grants, and when the last of them expires', async (t) => {

@@ -42,7 +42,7 @@ export const plannedVerifyTargets = (plan: Plan, dir: string): VerifyTarget[] =>
     return {
       ...planned,
       maker: { plan: name },
-      title: `${use === 'client' ? '' : `${use} `}certificate of ${commonName}`,
+      title: `${use === 'client' ? '' : `${use} `}certificate of ${commonName || name}`,
       ...(member === undefined || use === 'client' ? {} : { names: memberAltNames(plan, member, use) }),
       ...(use === 'peer' ? {} : { forbiddenDomain: markDomain }),
     };

@@ -13,7 +13,8 @@ export const userCommands = {
     summary: 'add users with roles, and create a key, a certificate and a client kit for each',
     arguments: { '<names...>': 'user names' },
     options: {
-      '--for <application>': 'kubernetes, patroni, coredns or traefik: adds its settings to the kit, and gives its usual access unless you name another',
+      '--for <application>':
+        'kubernetes, patroni, coredns or traefik: adds its settings to the kit, and gives its usual access unless you name another',
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
       ...newRoleOptions,
       ...expiryOptions,
@@ -48,7 +49,10 @@ export const userCommands = {
     summary: 'revoke prefixes or roles from a user; their certificates stay valid',
     arguments: { '<name>': 'user name', '[roles...]': 'roles of the user' },
     options: { ...prefixOptions, ...jsonOption },
-    examples: { 'quorate user revoke ann --write /billing/': 'ann keeps any read access', 'quorate user revoke ann app-writer': 'takes effect immediately' },
+    examples: {
+      'quorate user revoke ann --write /billing/': 'ann keeps any read access',
+      'quorate user revoke ann app-writer': 'takes effect immediately',
+    },
     changesDir: true,
   }),
   'user remove': defineCommand({

@@ -1,9 +1,5 @@
 // The CA, certificate and password that `quorate adopt` is given: tries them, and keeps them in DIR.
 
-import { keepPasswordInKit } from '../../operations/users/change-password.js';
-import { command } from '../../errors/hints.js';
-import { withLock } from '../../workspace/lock.js';
-import { reopenWorkspace } from '../../workspace.js';
 import { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { type ClientTls, EtcdClient } from '#cluster';
@@ -22,15 +18,19 @@ import {
 } from '#pki';
 import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { type CertificateLogin, tryCertificateLogin } from '../../operations/adopt/behaviour.js';
 import { issueTemporaryClient } from '../../operations/adopt/temporary-client.js';
+import { keepPasswordInKit } from '../../operations/users/change-password.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { tryRead } from '../../probes/members.js';
 import { quoteValue } from '../../util/format.js';
 import { adoptedFiles } from '../../workspace/admin-files.js';
 import { adoptedLogin } from '../../workspace/admin-login.js';
 import { kitFiles, stateFile } from '../../workspace/layout.js';
+import { withLock } from '../../workspace/lock.js';
+import { reopenWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
@@ -119,7 +119,9 @@ export async function updateAdminKit(context: Context): Promise<void> {
   const workspace = await reopenWorkspace(context);
   await withLock(dir, { signal }, () => keepPasswordInKit(workspace, login.user, login.password));
   if (login.user !== rootUserAndRole)
-    terminal.say(`note: to give root's kit its password, set ${passwordVariable}, and run: ${command('adopt --user root')}`);
+    terminal.say(
+      `note: to give root's kit its password, set ${passwordVariable}, and run: ${command('adopt --user root')}`,
+    );
 }
 
 /** After the password was changed, or auth was enabled by hand. */

@@ -1,6 +1,6 @@
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { chooseOne, prompter } from './ask.js';
+import { prompter } from './ask.js';
 import { prefixQuestion, roleQuestion } from './role-questions.js';
 
 export interface NewRoleChoice {
@@ -24,13 +24,6 @@ const newRoles = [
   },
 ] as const;
 
-/** @returns an existing role, or the permission of a new one @throws WizardError `cancelled` */
-export async function askForRole(plan: Plan, user: string): Promise<string | NewRoleChoice> {
-  // root stays last.
-  const chosen = await chooseOne(`Role of ${user}`, roleQuestion(plan).choices.toSpliced(-1, 0, ...newRoles));
-  return completeChoice(plan, user, chosen);
-}
-
 const noUser = { value: '\0none', label: 'no user', description: 'it is locked out once auth is enabled' };
 
 const allKeys = { value: '\0all', label: 'all keys', description: 'a new role that reads and writes every key' };
@@ -50,7 +43,7 @@ function defaultRoleOf({ isMember, needsRoot }: ClientInQuestion): string {
   return isMember ? noUser.value : allKeys.value;
 }
 
-/** Like `askForRole`, for a client that enabling auth would lock out. @returns undefined if it gets no user */
+/** Asks for the role of a client that enabling auth would lock out. @returns undefined if it gets no user */
 export async function askForClientRole(
   plan: Plan,
   client: ClientInQuestion,

@@ -1,3 +1,4 @@
+import { additionDialogue, endDateQuestion, invitationDialogue } from '../../cli/prompts/new-user.js';
 import {
   type Answers,
   createChoiceQuestion,
@@ -6,38 +7,62 @@ import {
   textAnswer,
 } from '../../cli/prompts/question.js';
 import { grantsOf, prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
-import type { Finding } from '../../errors/finding.js';
-import { withRole, withUser } from '../../plan/edit-text.js';
-import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { withRole } from '../../plan/edit-text.js';
+import { type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
-import { expiryRule, parseDuration } from '../../plan/until.js';
-import { rootExistsFinding } from './answers.js';
 import { checkPathExists, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
 
 // The wizard's tasks for users and roles.
 
+export const additionTask = (plan: Plan): MenuTask => ({
+  id: 'new-user',
+  label: 'add a user',
+  description: 'with a client kit to hand over: certificate, key and settings',
+  ...additionDialogue(plan),
+});
+
+const userQuestion = (users: readonly User[]): Question =>
+  createChoiceQuestion(
+    'name',
+    'User',
+    users.map(({ name, roles }) => [name, name, roles.join(', ')]),
+  );
+
+function prefixTasks(users: readonly User[]): readonly MenuTask[] {
+  const questions = [userQuestion(users), accessQuestion, prefixQuestion];
+  const common = { description: "no other user's access changes", confirmation: 'here' } as const;
+  const wordsOf = (verb: string, answers: Answers): string[] => [
+    'user',
+    verb,
+    textAnswer(answers, 'name'),
+    ...permissionWords(answers),
+  ];
+  return [
+    {
+      id: 'grant-prefix',
+      label: 'give a user a prefix',
+      ...common,
+      questions: [...questions, endDateQuestion('until')],
+      command: (answers) => [...wordsOf('grant', answers), `--until=${answers.until}`],
+    },
+    {
+      id: 'revoke-prefix',
+      label: 'revoke a prefix from a user',
+      ...common,
+      questions,
+      command: (answers) => wordsOf('revoke', answers),
+    },
+  ];
+}
+
 export function userTasks(plan: Plan): readonly MenuTask[] {
   const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
-  const nameFinding = (name: string): Finding | undefined =>
-    name === rootUserAndRole
-      ? rootExistsFinding
-      : validatePlanEdit(plan, (text) => withUser(text, { name, roles: [rootUserAndRole] }));
-  const adding: MenuTask = {
-    id: 'new-user',
-    label: 'add a user',
-    description: 'with a role, and a client kit to hand over: certificate, key and settings',
-    questions: [createTextQuestion('name', 'User name', 'ann', nameFinding), roleQuestion(plan)],
-    confirmation: 'here',
-    command: ({ name, role }) => ['user', 'add', String(name), '--role', String(role)],
-  };
+  const adding = additionTask(plan);
   const invitation: MenuTask = {
     id: 'invite-user',
     label: 'invite a user',
     description: 'with a link; the key is generated on their machine',
-    // The command asks for the role, and can create one.
-    questions: adding.questions.slice(0, 1),
-    confirmation: 'here',
-    command: ({ name }) => ['invite', String(name)],
+    ...invitationDialogue(plan),
   };
   const approval: MenuTask = {
     id: 'approve-user',
@@ -51,17 +76,13 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     id: 'remove-user',
     label: 'remove a user',
     description: 'revokes certificates, deletes the user, and moves the kit to retired/',
-    questions: [
-      createChoiceQuestion(
-        'name',
-        'User',
-        users.map(({ name, roles }) => [name, name, roles.join(', ')]),
-      ),
-    ],
+    questions: [userQuestion(users)],
     confirmation: 'by the command',
     command: ({ name }) => ['user', 'remove', String(name)],
   };
-  return users.length === 0 ? [invitation, adding, approval] : [invitation, adding, approval, removal];
+  return users.length === 0
+    ? [invitation, adding, approval]
+    : [invitation, adding, approval, ...prefixTasks(users), removal];
 }
 
 const accessQuestion = createChoiceQuestion('access', 'Access', [
@@ -79,21 +100,11 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
   const grants = users.flatMap(({ name, roles }) =>
     roles.map((role) => [`${name} ${role}`, `${name}: ${role}`, ''] as const),
   );
-  const untilFinding = (until: string) =>
-    until === 'never' || !Number.isNaN(parseDuration(until)) ? undefined : expiryRule(until);
   const granting: MenuTask = {
     id: 'grant-role',
     label: 'give a user a role',
     description: 'permanently, or until a date',
-    questions: [
-      createChoiceQuestion(
-        'name',
-        'User',
-        users.map(({ name, roles }) => [name, name, roles.join(', ')]),
-      ),
-      roleQuestion(plan),
-      createTextQuestion('until', 'Ends (a date, a duration such as 30d, or never)', 'never', untilFinding),
-    ],
+    questions: [userQuestion(users), roleQuestion(plan), endDateQuestion('until')],
     confirmation: 'here',
     command: ({ name, role, until }) => [
       'user',

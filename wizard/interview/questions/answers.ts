@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
+import { existingRolePrefix } from '../../cli/prompts/new-user.js';
 import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import { newEtcdImage } from '../../engine/etcd-versions.js';
 import { WizardError } from '../../errors/errors.js';
@@ -8,17 +9,16 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import { applicationAccess, applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
-import { defaultPlan, type NewMember, type Plan } from '../../plan/plan.js';
+import { defaultPlan, type NewMember, type Plan, type User } from '../../plan/plan.js';
 import { addressFields } from '../../plan/server-addresses.js';
 import { parseServerList, type ServerList } from '../../plan/server-list.js';
+import { endDatesOf, noEndDate, resolveEndDate } from '../../plan/until.js';
 import { accessTypes, defaultPki, planVersion } from '../../plan/values.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 
 // Converts answers to a plan, using the plan's own parser.
 
 const usersMax = 100;
-
-export const rootExistsFinding: Finding = { what: 'user root exists in every cluster', hint: 'its kit is users/root' };
 
 /** The answer that means "no user". */
 export const noUserAnswer = '-';
@@ -73,6 +73,7 @@ interface UserAnswers {
   readonly name: string;
   readonly access: string;
   readonly prefix: string;
+  readonly until: string;
   readonly password: boolean;
 }
 
@@ -87,14 +88,15 @@ export function answeredUsers(answers: Answers): readonly UserAnswers[] {
     name,
     access: textAnswer(answers, `user${index}Access`, 'read'),
     prefix: textAnswer(answers, `user${index}Prefix`, '/'),
+    until: textAnswer(answers, `user${index}Until`, noEndDate),
     password: answers[`user${index}Password`] === true,
   }));
 }
 
 const roleNames: Readonly<Record<string, string>> = { readwrite: 'writer', read: 'reader' };
 
-/** Begins the answer of a user who gets an existing role. */
-export const existingRolePrefix = 'role ';
+/** Whether it is the user that the purpose stands for, whose answers are assumed. */
+export const isDefaultUser = ({ purpose }: Answers, index: number): boolean => index === 1 && purpose === 'app';
 
 /** The application's user and role, then each further user, with a new role unless they get an existing one. */
 export function accessOf(answers: Answers, users = answeredUsers(answers)): Plan['access'] {
@@ -102,15 +104,22 @@ export function accessOf(answers: Answers, users = answeredUsers(answers)): Plan
   const first = application === undefined ? { roles: [], users: [] } : applicationAccess(application);
   const roleOf = ({ name, access }: UserAnswers): string =>
     access in roleNames ? `${name}-${roleNames[access]}` : access.replace(existingRolePrefix, '');
-  const roles = users.flatMap((user) =>
+  // The default user's role is also meant for those who are added later.
+  const roles = users.flatMap((user, at) =>
     accessTypes
       .filter((access) => access === user.access)
-      .map((access) => ({ name: roleOf(user), permissions: [{ access, prefix: user.prefix }] })),
+      .map((access) => ({
+        name: roleOf(user),
+        ...(!isDefaultUser(answers, at + 1) && { owner: user.name }),
+        permissions: [{ access, prefix: user.prefix }],
+      })),
   );
-  const all = [
-    ...first.users,
-    ...users.map((user) => ({ name: user.name, roles: [roleOf(user)], password: user.password })),
-  ];
+  const entryOf = (user: UserAnswers): User => {
+    const held = [roleOf(user)];
+    const until = resolveEndDate('the end date', user.until, new Date());
+    return { name: user.name, roles: held, ...(until && { until: endDatesOf(held, until) }), password: user.password };
+  };
+  const all = [...first.users, ...users.map(entryOf)];
   return {
     roles: [...first.roles, ...roles],
     // The first user is the application. The others may be people.

@@ -1,10 +1,7 @@
 // What the wizard offers besides a new cluster.
 
 import { type Answers, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
 import type { Finding } from '../../errors/finding.js';
-import type { Plan } from '../../plan/plan.js';
-import { userNameRule } from '../../plan/rules.js';
 import { checkPathExists, type MenuTask, pathAnswer } from './task.js';
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
@@ -66,30 +63,3 @@ const certificates: MenuTask = {
 };
 
 export const otherSetups: readonly MenuTask[] = [adoption, certificates];
-
-/** Not a valid name of a role. */
-const newRole = 'a new role';
-
-/** Adds a user to an adopted cluster, which may have no roles yet. */
-export function firstUserTask(plan: Plan): MenuTask {
-  const role = roleQuestion(plan);
-  const forPrefix = { value: newRole, label: newRole, description: 'reads and writes the keys with a prefix' };
-  return {
-    id: 'first-user',
-    label: 'add a user',
-    description: 'with a client kit to hand over',
-    questions: [
-      createTextQuestion('name', 'User name', 'ann', userNameRule),
-      { ...role, default: newRole, choices: [forPrefix, ...role.choices] },
-      prefixQuestion,
-    ],
-    skips: (id, answers) => id === prefixQuestion.id && answers.role !== newRole,
-    confirmation: 'here',
-    command: ({ name, role, prefix }) => [
-      'user',
-      'add',
-      String(name),
-      role === newRole ? `--readwrite=${prefix}` : `--role=${role}`,
-    ],
-  };
-}

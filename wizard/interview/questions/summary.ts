@@ -14,6 +14,7 @@ import {
   rootUserAndRole,
   type User,
 } from '../../plan/plan.js';
+import { formatEndDate } from '../../plan/until.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../util/format.js';
 
@@ -36,6 +37,11 @@ function permissionsOf({ access }: Plan, { roles }: User): string {
   return formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions';
 }
 
+function endOf({ roles, until = {} }: User): string {
+  const [date] = Object.values(until);
+  return date === undefined || roles.length > 1 ? '' : `; until ${formatEndDate(date)}`;
+}
+
 function memberLine(member: Member): string {
   const login = member.local ? ', this machine' : member.ssh === undefined ? '' : `, ssh ${member.ssh}`;
   return printMemberLine(member) + login;
@@ -56,7 +62,9 @@ export function summarizePlan(plan: Plan): readonly Fact[] {
   const tolerance = runtimeFor(plan).layout.sharesAddresses
     ? ''
     : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
-  const users = access.users.slice(0, usersShownMax).map((user) => `${user.name}: ${permissionsOf(plan, user)}`);
+  const users = access.users
+    .slice(0, usersShownMax)
+    .map((user) => `${user.name}: ${permissionsOf(plan, user)}${endOf(user)}`);
   return [
     ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
     ['Members', ...members.map(memberLine)],

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { type Answers, invisibleFinding, type Question, textAnswer } from '../../cli/prompts/question.js';
+import type { Dialogue } from '../../cli/prompts/dialogue.js';
+import { type Answers, invisibleFinding, textAnswer } from '../../cli/prompts/question.js';
 import type { Finding } from '../../errors/finding.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
@@ -9,18 +10,10 @@ import { catchAsFinding, expandHome } from './answers.js';
 
 // Building blocks for the wizard's menu tasks.
 
-export interface MenuTask {
+export interface MenuTask extends Dialogue {
   readonly id: string;
   readonly label: string;
   readonly description: string;
-  /** Asked in this order. */
-  readonly questions: readonly Question[];
-  /** Whether earlier answers make this question unnecessary. */
-  readonly skips?: (id: string, answers: Answers) => boolean;
-  /** Who asks for confirmation: the wizard, or the command itself. None is needed for commands that only read. */
-  readonly confirmation: 'here' | 'by the command' | 'not needed';
-  /** The words of the command, after `quorate`. */
-  readonly command: (answers: Answers) => readonly string[];
 }
 
 /** A task without questions. */

@@ -1,18 +1,12 @@
 // The questions about a new cluster's application, users and roles.
 
+import { newAccessQuestions, rootExistsFinding } from '../../cli/prompts/new-user.js';
 import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
 import { applicationNames, applications } from '../../plan/applications.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { validatePassword } from '../../workspace/passwords.js';
-import {
-  accessOf,
-  answeredUsers,
-  existingRolePrefix,
-  noUserAnswer,
-  planQuestion,
-  rootExistsFinding,
-} from './answers.js';
+import { accessOf, answeredUsers, isDefaultUser, noUserAnswer, planQuestion } from './answers.js';
 
 const ownApplications = 'app';
 
@@ -31,9 +25,6 @@ const purposeQuestion = createChoiceQuestion('purpose', 'What will use it?', [
 /** The id of the question that adds a user. */
 export const nextUserId = (answers: Answers): string => `user${answeredUsers(answers).length + 1}Name`;
 
-/** Whether it is the user that the purpose stands for, whose answers are assumed. */
-const isDefaultUser = ({ purpose }: Answers, index: number): boolean => index === 1 && purpose === ownApplications;
-
 function userName(answers: Answers, index: number): Question {
   const [message, proposal] = isDefaultUser(answers, index)
     ? ["The application's user", 'app']
@@ -49,18 +40,7 @@ function userName(answers: Answers, index: number): Question {
   };
 }
 
-const userAccess = (answers: Answers, name: string, index: number): Question =>
-  createChoiceQuestion(`user${index}Access`, `Permissions of ${name}`, [
-    ['readwrite', 'read and write', 'a new role for the keys under a prefix, which you enter next'],
-    ['read', 'read', 'a new role for the keys under a prefix, which you enter next'],
-    ...accessOf(answers, answeredUsers(answers).slice(0, index - 1)).roles.map(
-      (role) => [existingRolePrefix + role.name, `the role ${role.name}`, 'shared with its other users'] as const,
-    ),
-    [rootUserAndRole, 'everything', 'as root: every key, users, roles and members'],
-  ]);
-
 function userQuestions(answers: Answers, name: string, index: number): Question[] {
-  const prefix = planQuestion(answers, `user${index}Prefix`, `Key prefix of ${name}`, `/${name}/`);
   const password: Question = {
     kind: 'yes-no',
     id: `user${index}Password`,
@@ -74,10 +54,10 @@ function userQuestions(answers: Answers, name: string, index: number): Question[
     default: '',
     check: async (value) => (value === '' ? undefined : validatePassword(value)),
   };
-  const access = answers[`user${index}Access`];
-  const role = [userAccess(answers, name, index), ...(access === 'read' || access === 'readwrite' ? [prefix] : [])];
+  const { roles } = accessOf(answers, answeredUsers(answers).slice(0, index - 1));
+  const access = newAccessQuestions(answers, { id: `user${index}`, name, roles });
   return [
-    ...role.map((question) => assumed(question, isDefaultUser(answers, index))),
+    ...access.map((question) => assumed(question, isDefaultUser(answers, index))),
     assumed(password),
     ...(answers[password.id] === true ? [secret] : []),
   ];

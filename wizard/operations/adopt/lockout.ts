@@ -19,7 +19,10 @@ export interface Lockout {
 }
 
 /** Why the certificate has to be taken for that of a client in use, even if a member presents it. */
-export function evidenceOfUse(client: Pick<ClientProspect, 'usedForAdoption'>, clientCount: number): string | undefined {
+export function evidenceOfUse(
+  client: Pick<ClientProspect, 'usedForAdoption'>,
+  clientCount: number,
+): string | undefined {
   if (client.usedForAdoption === true) return 'its certificate was used for the adoption';
   return clientCount === 1 ? 'its certificate is the only known one' : undefined;
 }
@@ -38,5 +41,8 @@ export function findLockoutsToName(
     clients.some(({ name, roles }) => name !== rootUserAndRole && roles.length > 0) ||
     [...users].some(([name, roles]) => name !== rootUserAndRole && roles.includes(rootUserAndRole));
   if (!hasKubernetes || hasClientUser) return lockouts;
-  return [...lockouts, { name: kubernetesClient, evidence: 'it has keys in /registry/, and no client besides root has a user' }];
+  return [
+    ...lockouts,
+    { name: kubernetesClient, evidence: 'it has keys in /registry/, and no client besides root has a user' },
+  ];
 }

@@ -1,8 +1,5 @@
 // Decides which certificates `quorate cert revoke` revokes, and what their holders have to do afterwards.
 
-import { WizardError } from '../../errors/errors.js';
-import { currentAdoptedUsers } from '../../workspace/adoption.js';
-import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, type RevocationReason, readCertificates, stateOf } from '#pki';
 import { certificateDeviceId } from '../../access/records/devices.js';
@@ -11,11 +8,14 @@ import { synchronizePortal } from '../../access/records/synchronize.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { resolveCertificateFiles } from '../../certificates/ca-history.js';
 import { findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
+import { currentAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
+import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.js';
 import type { CertificateSelection } from './end.js';
 import { findLeakedPasswords } from './end.js';
 
@@ -52,7 +52,9 @@ export async function planRevocation(
   const selection = { kind: 'certificates', entries, reason } as const;
   const valid = entries.filter((entry) => stateOf(entry, now) !== 'revoked');
   for (const presented of await findMemberCertificates(workspace, valid))
-    workspace.report.warn(`${describeMemberCertificate(presented)}; a member needs another one before it reads the revocation list`);
+    workspace.report.warn(
+      `${describeMemberCertificate(presented)}; a member needs another one before it reads the revocation list`,
+    );
   return { selection, valid, spared, leaked: await findLeakedPasswords(workspace, selection) };
 }
 

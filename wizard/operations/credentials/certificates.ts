@@ -1,6 +1,3 @@
-import { isAdopted } from '../../workspace/adoption.js';
-import type { Workspace } from '../../workspace.js';
-import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import {
   authorityFiles,
@@ -12,12 +9,17 @@ import {
   stateOf,
 } from '#pki';
 import { command } from '../../errors/hints.js';
+import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
+import { isAdopted } from '../../workspace/adoption.js';
 import { withDirLedger, withDirLedgers } from '../../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace.js';
+import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 
 // Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile.
+// The gateway certificate in their kit counts too.
 
 /** A user, and the plan with the certificate profiles. */
 export interface UserInPlan {
@@ -36,7 +38,9 @@ export function authenticatesUser(plan: Plan, { subject, profile }: LedgerEntry)
 
 /** All certificates of the user, including revoked and expired ones. */
 export const certificatesIssuedTo = (ledger: Ledger, { name, plan }: UserInPlan, now: Date): readonly LedgerEntry[] =>
-  [...ledger.select({ now, subject: name })].filter((entry) => authenticatesUser(plan, entry));
+  [...ledger.select({ now, subject: name }), ...ledger.select({ now, ...gatewayQuery })].filter(
+    (entry) => certificateOwner(entry) === name && authenticatesUser(plan, entry),
+  );
 
 export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Date): readonly LedgerEntry[] =>
   certificatesIssuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
@@ -86,7 +90,7 @@ export async function certificatesOutsideKit(
 ): Promise<readonly LedgerEntry[]> {
   const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
   const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now));
-  const others = valid.filter(({ serial }) => serial !== own.serial);
+  const others = valid.filter(({ serial, subject }) => subject === user.name && serial !== own.serial);
   return withoutMemberCertificates(others, await findMemberCertificates({ plan: user.plan, dir, signal }, others));
 }
 

@@ -7,6 +7,7 @@ import { isFromAccessRequest } from '../../access/records/people.js';
 import { readRoster } from '../../access/records/roster.js';
 import type { PortalView } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { certificateOwner } from '../../plan/gateway-certificate.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { isAccepted } from '../../probes/revocations.js';
 import { membersOf, type Verification } from '../../probes/verification.js';
@@ -70,11 +71,11 @@ async function listCertificates(
     ...[...new Map(entries.map((entry) => [entry.serial, entry])).values()]
       .filter(({ serial }) => !ofDevices.has(serial))
       .map(
-        ({ subject, serial, notAfter }): Credential => ({
+        (entry): Credential => ({
           kind: 'certificate',
-          user: subject,
-          serial,
-          validUntil: notAfter,
+          user: certificateOwner(entry),
+          serial: entry.serial,
+          validUntil: entry.notAfter,
         }),
       ),
     ...active.map(

@@ -7,7 +7,12 @@ import { quoteIfNeeded } from '../../util/format.js';
 
 type Outcomes = Readonly<Record<'accepted' | 'rejected', Outcome>>;
 
-async function signIn({ root, call }: ProbedMember, user: string, password: string, outcomes: Outcomes): Promise<Outcome> {
+async function signIn(
+  { root, call }: ProbedMember,
+  user: string,
+  password: string,
+  outcomes: Outcomes,
+): Promise<Outcome> {
   try {
     await root.auth.authenticate(user, password, call);
     return outcomes.accepted;

@@ -1,8 +1,3 @@
-import { connectToMembers, readAdminTls } from '../../client/client.js';
-import type { Probe } from '../../probes/members.js';
-import { adoptedLogin } from '../../workspace/admin-login.js';
-import { tryCertificateLogin } from '../adopt/behaviour.js';
-import { newPasswordProbe, oldPasswordProbe } from './password-probes.js';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { currentUsername, parseCertificate, pathExists, privateMode, replaceFile } from '#pki';
@@ -12,10 +7,15 @@ import { privateFolderMode } from '../../artifacts/artifact.js';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
+import { connectToMembers, readAdminTls } from '../../client/client.js';
+import type { Probe } from '../../probes/members.js';
+import { adoptedLogin } from '../../workspace/admin-login.js';
 import { kitFiles, kitFolder } from '../../workspace/layout.js';
 import { generatePassword, readPassword } from '../../workspace/passwords.js';
 import type { Workspace } from '../../workspace.js';
+import { tryCertificateLogin } from '../adopt/behaviour.js';
 import { tryAsRoot } from './observe.js';
+import { newPasswordProbe, oldPasswordProbe } from './password-probes.js';
 
 export interface ReplacedPassword {
   readonly user: string;

@@ -1,7 +1,3 @@
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
-import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
@@ -20,12 +16,16 @@ import {
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
+import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace.js';
+import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.js';
 import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
 

@@ -5,7 +5,7 @@ import { readRemovals } from '../../access/records/held-names.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import type { Probe } from '../../probes/members.js';
 import { confirmRevocations } from '../../probes/revocations.js';
-import { confirmed, unverified, type Verification } from '../../probes/verification.js';
+import { unverified, type Verification } from '../../probes/verification.js';
 import { withLock } from '../../workspace/lock.js';
 import type { UnconfirmedRevocation } from '../../workspace/unconfirmed-revocations.js';
 import type { Workspace } from '../../workspace.js';

@@ -1,19 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
-import { ClusterError, withTimeout } from '#cluster';
+import { ClusterError, connectionFailuresOf, withTimeout } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireIssuable } from '../../certificates/plan-edits.js';
 import { withRootClient } from '../../client/client.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { withGrants, withoutUser, withUser } from '../../plan/edit-text.js';
+import { isGatewayUser } from '../../plan/applications.js';
+import { withGrants, withoutUser, withUser, withUserFields } from '../../plan/edit-text.js';
 import { invitedUsersOf, type Plan, type Role, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { activeRoles } from '../../plan/until.js';
 import { type Probe, probeMembers } from '../../probes/members.js';
 import { refuseReadmission } from '../../probes/readmission.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
-import { kitProbe, userRolesProbe } from '../../probes/users.js';
+import { userRolesProbe } from '../../probes/users.js';
 import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { requireRevocationRecords } from '../../workspace/compromised-keys.js';
@@ -28,6 +29,7 @@ import { printRevokedUsers } from '../credentials/reconcile-report.js';
 import { revokeFormerHolders } from '../credentials/revoke.js';
 import { deliverRevocations } from '../deliver-certificates.js';
 import { applyPlanFiles } from '../plan-files.js';
+import { applicationProbe } from './application-probe.js';
 import { withProposedRole } from './own-role.js';
 import { loginFieldsFor } from './password-login.js';
 
@@ -46,7 +48,12 @@ export interface AddedUser {
  * Adds users to the plan, creates their client kits, and adds them to the store if the cluster runs. Safe to repeat.
  * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
  */
-export async function addUsers(session: Session, wanted: NonEmpty<User>, newRole?: Role): Promise<NonEmpty<AddedUser>> {
+export async function addUsers(
+  session: Session,
+  wanted: NonEmpty<User>,
+  newRole?: Role,
+  passwords?: ReadonlyMap<string, string>,
+): Promise<NonEmpty<AddedUser>> {
   const { dir, signal } = session;
   // The whole edit counts as made at one time.
   const now = session.now();
@@ -66,7 +73,7 @@ export async function addUsers(session: Session, wanted: NonEmpty<User>, newRole
     await revokeAccessOfReusedNames(session, edit, users, 'portal', now);
     for (const { name } of users) if (planned.has(name)) await refuseRevokedKit(dir, name);
     const workspace = openWorkspace(session, await editPlan(dir, edit, invalidUserError));
-    await applyPlanFiles(workspace, { users: names });
+    await applyPlanFiles(workspace, { users: names, ...(passwords && { passwords }) });
     const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(workspace, { ...wanted[0], ...login }, now)];
     for (const user of users.slice(1)) added.push(await addUserToStore(workspace, user, now));
     if (added.some(({ store }) => store.reached)) await recordUserGrants(workspace, users, now);
@@ -91,7 +98,7 @@ export async function verifyAddedUsers(session: Session, added: NonEmpty<AddedUs
   for (const { user, store } of added) {
     const statement = { claim: 'kit-works', subject: user.name } as const;
     if (!store.reached) untried.push({ ...statement, ...unverified('the cluster does not respond') });
-    else if (user.key === undefined) probes.push(kitProbe(session.dir, user.name));
+    else if (user.key === undefined) probes.push(applicationProbe(session.dir, user));
     else {
       untried.push({ ...statement, ...unverified('only the user has its key') });
       probes.push(userRolesProbe(user.name, 'granted', activeRoles(user, session.now())));
@@ -191,24 +198,32 @@ const haveSameRoles = (one: User, other: User): boolean =>
 /** Adds a user to the text of a plan; returns it unchanged if the user exists with the same roles. @throws WizardError `answer-refused` */
 export function addUserToPlanText(text: string, plan: Plan, user: User): string {
   const known = plan.access.users.find(({ name }) => name === user.name);
-  // This gives an existing client a kit. Its roles are checked like those of any other repeated call.
-  if (known?.key === 'existing' && haveSameRoles(known, user))
-    return withUser(withoutUser(text, user.name), { ...(known.until && { until: known.until }), ...user });
-  if (known !== undefined) {
-    if (user.password && !known.password) {
-      const hint = `add "password: true" to the entry in the plan, then run ${command('apply')}`;
-      throw invalidAnswerError(`the plan already has the user ${user.name}, without a password`, hint);
-    }
-    if (user.longLived && !known.longLived) {
-      const hint = `add "longLived: true" to the entry in the plan, then run ${command('apply')}`;
-      throw invalidAnswerError(`the plan already has the user ${user.name}`, hint);
-    }
-    if (haveSameRoles(known, user))
-      return user.until === undefined ? text : withGrants(text, { ...known, until: user.until });
-    const has = `the plan already has the user ${user.name}, with the roles ${known.roles.join(', ') || 'none'}`;
-    throw invalidAnswerError(has, `${command('user grant')} and ${command('user revoke')} change them`);
-  }
-  return withUser(text, user);
+  const isExistingClient = known?.key === 'existing' && haveSameRoles(known, user);
+  if (known !== undefined && !isExistingClient) return updateKnownUser(text, known, user);
+  // This also gives an existing client a kit.
+  const { until = known?.until ?? {}, ...fields } = user;
+  const entry = Object.keys(until).length === 0 ? fields : { ...fields, until };
+  return withUser(isExistingClient ? withoutUser(text, user.name) : text, entry);
+}
+
+/** A repeated command may change end dates, and complete the kit for an application. */
+function updateKnownUser(text: string, known: User, user: User): string {
+  const { name, application, until } = user;
+  const exists = `the plan already has the user ${name}`;
+  if (user.password && !known.password && !isGatewayUser(user))
+    throw invalidAnswerError(`${exists}, without a password`, `to set one: ${command('user passwd', name)}`);
+  if (user.longLived && !known.longLived)
+    throw invalidAnswerError(exists, `add "longLived: true" to the entry in the plan, then run ${command('apply')}`);
+  if (!haveSameRoles(known, user))
+    throw invalidAnswerError(
+      `${exists}, with the roles ${known.roles.join(', ') || 'none'}`,
+      `${command('user grant')} and ${command('user revoke')} change them`,
+    );
+  const dated = until === undefined ? text : withGrants(text, { ...known, until });
+  if (application === undefined || application === known.application) return dated;
+  if (known.application !== undefined)
+    throw invalidAnswerError(`${exists}, for ${known.application}`, 'choose another name');
+  return withUserFields(dated, name, { application, ...(user.password && { password: true }) });
 }
 
 /** Explains why a user can't be added, from the plan's validation errors. */
@@ -222,7 +237,9 @@ export function invalidUserError(error: unknown): unknown {
 const timeoutMs = 15_000;
 
 export const isUnreachable = (error: unknown): error is ClusterError =>
-  error instanceof ClusterError && ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code);
+  error instanceof ClusterError &&
+  ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code) &&
+  !connectionFailuresOf(error).includes('client-rejected');
 
 export type UserSyncResult =
   | { readonly reached: true; readonly done: readonly string[]; readonly authIsOn: boolean }

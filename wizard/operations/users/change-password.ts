@@ -1,6 +1,5 @@
 // `quorate user passwd`.
 
-import { ensureHistory } from '../credentials/end.js';
 import { join } from 'node:path';
 import { currentUsername } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
@@ -19,6 +18,7 @@ import { generatePassword, readPassword } from '../../workspace/passwords.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
+import { ensureHistory } from '../credentials/end.js';
 import { observeStore, tryAsRoot } from '../credentials/observe.js';
 import { signsInByPasswordOnly, writePasswordFile } from '../credentials/password.js';
 import { newPasswordProbe, oldPasswordProbe } from '../credentials/password-probes.js';
@@ -123,4 +123,5 @@ export const changePassword = (
   workspace: Workspace,
   name: string,
   password = generatePassword(),
-): Promise<PasswordChange> => withLock(workspace.dir, { signal: workspace.signal }, () => change(workspace, name, password));
+): Promise<PasswordChange> =>
+  withLock(workspace.dir, { signal: workspace.signal }, () => change(workspace, name, password));

@@ -1,20 +1,16 @@
 // The clients that an adopted cluster had before Quorate, when auth is enabled. They keep their own files.
 
-import { ClusterError } from '#cluster';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { matchPorts, type ObservedPort, observePorts } from '../adopt/presented.js';
-import type { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Certificate, listFolder, PkiError, pathExists, readCertificates, readClientFiles, stateOf } from '#pki';
+import { ClusterError } from '#cluster';
+import { listFolder, PkiError, pathExists, readCertificates, readClientFiles, stateOf } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../certificates/ca-history.js';
-import { memberTlsEndpoints } from '../../certificates/verify/endpoints.js';
 import { connectToMembers, readAdminTls } from '../../client/client.js';
-import { tlsHandshake } from '../../client/handshake.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import type { Plan, Role } from '../../plan/plan.js';
 import { type Probe, tryRead, withNewConnection } from '../../probes/members.js';
 import { trySignIn } from '../../probes/users.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { issuedFolder } from '../../workspace/layout.js';
@@ -23,6 +19,7 @@ import { editPlan } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { distinctClients, readClientCertificates } from '../adopt/clients.js';
+import { type ObservedPort, observePorts } from '../adopt/presented.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { withProposedRole } from './own-role.js';
 
@@ -72,7 +69,10 @@ export async function findExistingClients(
 }
 
 /** Keeps the clients for later commands, and adds their certificates to the ledger. */
-export async function recordExistingClients({ plan, dir, now }: Workspace, clients: readonly KnownClient[]): Promise<void> {
+export async function recordExistingClients(
+  { plan, dir, now }: Workspace,
+  clients: readonly KnownClient[],
+): Promise<void> {
   const found = clients.map(({ name, file }) => ({ name, file }));
   await recordClients(dir, distinctClients([...(await recordedClients(dir)), ...found]));
   await recordFoundCertificates(plan, dir, now());

@@ -1,42 +1,25 @@
 // Decides what an invitation changes in the plan.
 
+import { isDeepStrictEqual } from 'node:util';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import type { Owner } from '../../access/history/log.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
+import { requireIssuable } from '../../certificates/plan-edits.js';
+import { command } from '../../errors/hints.js';
+import { withGrants, withoutRole, withRole } from '../../plan/edit-text.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import { rootUserAndRole, type User } from '../../plan/plan.js';
+import { userNameRule } from '../../plan/rules.js';
+import { activeRoles, endDatesOf, grantExpiry, parseExpiry } from '../../plan/until.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import { type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import type { Session } from '../../workspace/session.js';
+import { reopenWorkspace, type Workspace } from '../../workspace.js';
+import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from '../credentials/name-owner.js';
+import { addUserToPlanText, invalidAnswerError, invalidUserError, requireUser } from './add.js';
+import { resolveRoles, withProposedRole } from './own-role.js';
 import { readAllAccess } from './roles.js';
 import { findReplacedAccess, findUnjoinedUsers, type ReplacedAccess } from './unused-invitation.js';
-import { type AccessFacts } from '../../access/desired/facts.js';
-import { type PlanPermission } from '../../plan/permissions.js';
-import { isDeepStrictEqual } from 'node:util';
-import { dayMs } from '#pki';
-import { groupByUser } from '../../access/history/grants.js';
-import { accessLog, type Owner } from '../../access/history/log.js';
-import { pendingInvitations, withDecisionContext } from '../../access/records/administration.js';
-import { certificateDeviceId } from '../../access/records/devices.js';
-import { invitationDigest, PortalRecords } from '../../access/records/invitations.js';
-import { timeAfterRemoval } from '../../access/records/revocations.js';
-import { synchronizePortal } from '../../access/records/synchronize.js';
-import { isNameIssuable, requireIssuable } from '../../certificates/plan-edits.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { usageError } from '../../errors/usage.js';
-import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from '../credentials/name-owner.js';
-import { applyPlanFiles } from '../plan-files.js';
-import { addUserToPlanText, invalidAnswerError, invalidUserError, recordUserGrants, revokeAccessOfReusedNames, syncUserToStore, requireUser } from './add.js';
-import { withProposedRole, resolveRoles } from './own-role.js';
-import { requireCertificateLogin } from './password-login.js';
-import { withPortal, withGrants, withoutRole, withRole } from '../../plan/edit-text.js';
-import { type Plan, type PortalSettings, type Role, type RunMode, rootUserAndRole, type User } from '../../plan/plan.js';
-import { canRunPortal } from '../../plan/portal-check.js';
-import { userNameRule } from '../../plan/rules.js';
-import { activeRoles, parseDuration, endDatesOf, grantExpiry, parseExpiry } from '../../plan/until.js';
-import { defaultPortal, newPortalGraceDays } from '../../plan/values.js';
-import { isOwnHost } from '../../runtime/ssh/this-machine.js';
-import { quoteValue, quoteIfNeeded } from '../../util/format.js';
-import { detectHostAddress } from '../../util/host-address.js';
-import { withLock } from '../../workspace/lock.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import type { Session } from '../../workspace/session.js';
-import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
-import { generateInvitationCode, hashCode, newId } from './codes.js';
-import { withdrawInvitation } from './decisions.js';
 
 export interface Invitee {
   readonly name: string;
@@ -70,7 +53,11 @@ export async function checkInvitees(session: Session, invitees: readonly Invitee
   const { plan } = workspace;
   const view = await synchronizePortal(plan, dir, session.now());
   const owners = ownersOutsidePlan(plan, view);
-  refuseLookAlikes(plan, invitees.map(({ name }) => name), owners);
+  refuseLookAlikes(
+    plan,
+    invitees.map(({ name }) => name),
+    owners,
+  );
   const changing = invitees.filter((each) => givesAccess(each) || setsEndDate(each)).map(({ name }) => name);
   const unjoined = await findUnjoinedUsers(workspace, view, changing);
   const edits: PlanEdit[] = [];
@@ -110,9 +97,13 @@ async function planAddition(workspace: Workspace, invitee: Invitee, hasOtherOwne
 }
 
 /** Correcting a prefix must not make temporary access permanent, so a new role ends with the last of the old ones. */
-function inheritEndDates(planned: User, roles: readonly string[]): Readonly<Record<string, string>> {
+function inheritEndDates(
+  planned: User,
+  roles: readonly string[],
+  { lastEndDate }: ReplacedAccess,
+): Readonly<Record<string, string>> {
   const dates = Object.values(planned.until ?? {}).sort((a, b) => parseExpiry(a) - parseExpiry(b));
-  const last = dates.length === planned.roles.length ? dates.at(-1) : undefined;
+  const last = dates.length === planned.roles.length ? (dates.at(-1) ?? lastEndDate) : undefined;
   return Object.fromEntries(
     roles.flatMap((role) => {
       const until = planned.roles.includes(role) ? grantExpiry(planned, role) : last;
@@ -121,11 +112,12 @@ function inheritEndDates(planned: User, roles: readonly string[]): Readonly<Reco
   );
 }
 
-async function planReplacement(workspace: Workspace, invitee: Invitee, { deleted }: ReplacedAccess): Promise<PlanEdit> {
+async function planReplacement(workspace: Workspace, invitee: Invitee, earlier: ReplacedAccess): Promise<PlanEdit> {
+  const { deleted } = earlier;
   const { name } = invitee;
   const { roles, newRole } = await resolveRoles(workspace, invitee, deleted);
   const planned = requireUser(workspace.plan, name);
-  const until = setsEndDate(invitee) ? endDatesOf(roles, invitee.until) : inheritEndDates(planned, roles);
+  const until = setsEndDate(invitee) ? endDatesOf(roles, invitee.until) : inheritEndDates(planned, roles, earlier);
   if (roles.length > 0 && activeRoles({ roles, until }, workspace.now()).length === 0)
     throw invalidAnswerError(
       `the access in the earlier invitation of ${name} has ended; nothing was changed`,
@@ -170,7 +162,11 @@ function checkPlannedUser(invitee: Invitee, planned: User, now: Date): void {
 }
 
 /** An invitation without roles is for another device of an existing user. */
-function checkAnotherDevice({ name, until, isPermanent }: Invitee, planned: User | undefined, hasOtherOwner: boolean): void {
+function checkAnotherDevice(
+  { name, until, isPermanent }: Invitee,
+  planned: User | undefined,
+  hasOtherOwner: boolean,
+): void {
   if (planned === undefined && !hasOtherOwner)
     throw invalidAnswerError(
       `${name} is not in the plan yet, and needs a role`,

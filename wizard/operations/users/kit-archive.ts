@@ -3,8 +3,10 @@ import { basename, dirname, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
+import { applicationFiles } from '../../artifacts/application-kit.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { WizardError } from '../../errors/errors.js';
+import { applicationNames } from '../../plan/applications.js';
 import { userNameRule } from '../../plan/rules.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { generatePassword } from '../../workspace/passwords.js';
@@ -17,6 +19,15 @@ const bytesMax = 1024 * 1024;
 
 const textBytesMax = 64 * 1024;
 
+/** Every file that the kit of this user may have. */
+function packedPaths(name: string): readonly string[] {
+  const { ca, certificate, key, environment, readme, password } = kitFiles(name);
+  const ofApplications = applicationNames.flatMap((application) =>
+    Object.values(applicationFiles({ name, application })),
+  );
+  return [...new Set([ca, certificate, key, environment, readme, password, ...ofApplications])];
+}
+
 /** Allows only the file names of a client kit, because they become paths on the user's machine. */
 const shape = z
   .strictObject({
@@ -25,7 +36,7 @@ const shape = z
     files: z.record(z.string(), z.string().max(textBytesMax)),
   })
   .refine(({ name, files }) => {
-    const known = ['ca.crt', 'README.md', ...['crt', 'key', 'env', 'password'].map((end) => `${name}.${end}`)];
+    const known = packedPaths(name).map((path) => basename(path));
     return Object.keys(files).every((file) => known.includes(file));
   });
 
@@ -33,8 +44,8 @@ type KitArchive = z.infer<typeof shape>;
 
 /** Writes the client kit as one encrypted file. @returns the generated passphrase. @throws PkiError `file-exists` */
 export async function writePackedKit(dir: string, name: string, file: string): Promise<string> {
-  const { ca, certificate, key, environment, readme, password } = kitFiles(name);
-  const paths = [ca, certificate, key, environment, readme, password];
+  const { environment } = kitFiles(name);
+  const paths = packedPaths(name);
   const texts = await Promise.all(paths.map((path) => readTextIfPresent(join(dir, path))));
   const files = Object.fromEntries(
     paths.flatMap((path, position) => {

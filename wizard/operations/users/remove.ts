@@ -18,15 +18,13 @@ import { userNameRule } from '../../plan/rules.js';
 import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
 import { didYouMean } from '../../util/nearest.js';
-import { removedAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { findNameRisks } from '../../workspace/name-risks.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { moveToRetired } from '../../workspace/set-aside.js';
-import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 import { certificatesIssuedTo } from '../credentials/certificates.js';
 import { closeConnections } from '../credentials/connections.js';
 import { endCredentials } from '../credentials/end.js';
@@ -38,6 +36,7 @@ import { deliverRevocations } from '../deliver-certificates.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { isUnreachable } from './add.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
+import { removeOwnRoles } from './roles.js';
 
 const timeoutMs = 10_000;
 
@@ -121,6 +120,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
     throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
   }
+  if (typeof store === 'string') await removeOwnRoles(edited, name);
   const uploadFailure = await deliverRevocations(edited);
   const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
@@ -140,7 +140,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     leasesUnseen: unseen,
     leasesError,
     kit,
-    plan: edited.plan,
+    plan: (await reopenWorkspace(edited)).plan,
   };
 }
 

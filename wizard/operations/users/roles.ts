@@ -1,7 +1,5 @@
 // Creates, changes and removes one role, in the plan and in the store. All of this is safe to repeat, and needs DIR's lock.
 
-import { ownRolesOf } from './own-role.js';
-import { tryAsRoot } from '../credentials/observe.js';
 import { type EtcdClient, withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
@@ -30,11 +28,12 @@ import { pluralize, quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Session } from '../../workspace/session.js';
-import { type Workspace, reopenWorkspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 import { beginHistory } from '../credentials/grants.js';
+import { tryAsRoot } from '../credentials/observe.js';
 import { applyPlanFiles } from '../plan-files.js';
 import { invalidAnswerError, invalidUserError, isUnreachable } from './add.js';
+import { ownRolesOf } from './own-role.js';
 
 const timeoutMs = 30_000;
 

@@ -3,6 +3,7 @@
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { reportAccess } from '../../access/desired/report.js';
 import type { PortalView } from '../../access/records/synchronize.js';
+import { resultingAccess } from '../../access/resulting.js';
 import { invitedUsersOf, type Plan } from '../../plan/plan.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import type { Session } from '../../workspace/session.js';
@@ -42,16 +43,29 @@ export interface ReplacedAccess {
   readonly user: string;
   readonly revoked: readonly string[];
   readonly deleted: readonly string[];
+  /** The history still has it if an interrupted command has revoked all roles. */
+  readonly lastEndDate: string | undefined;
 }
 
 /** @param kept the existing roles that the new invitation names */
-export function findReplacedAccess(plan: Plan, facts: AccessFacts, user: string, kept: readonly string[]): ReplacedAccess {
+export function findReplacedAccess(
+  plan: Plan,
+  facts: AccessFacts,
+  user: string,
+  kept: readonly string[],
+): ReplacedAccess {
   const planned = plan.access.users.find(({ name }) => name === user)?.roles ?? [];
   const grants = reportAccess(facts, true, [user])[0]?.grants ?? [];
   const held = grants.flatMap(({ role, source }) => (source === 'plan' ? role : []));
   const own = ownRolesOf(plan, facts, user).map(({ name }) => name);
   const isReplaced = (role: string): boolean => !kept.includes(role);
-  return { user, revoked: [...new Set([...planned, ...held])].filter(isReplaced), deleted: own.filter(isReplaced) };
+  const { proposedUntil, endedAt } = resultingAccess(facts, user);
+  return {
+    user,
+    lastEndDate: proposedUntil ?? endedAt,
+    revoked: [...new Set([...planned, ...held])].filter(isReplaced),
+    deleted: own.filter(isReplaced),
+  };
 }
 
 /** Needs DIR's lock. @throws WizardError `not-running` · ClusterError */

@@ -1,6 +1,5 @@
 // Grants and revokes a user's role: in the plan, or in the history for a role that was requested; and in the store.
 
-import { type WizardError } from '../../errors/errors.js';
 import { withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import type { NewAccessEvent } from '../../access/history/events.js';
@@ -8,6 +7,7 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
 import { approvedUsers } from '../../access/history/log.js';
 import { synchronizeHistory } from '../../access/records/synchronize.js';
+import type { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { withGrants } from '../../plan/edit-text.js';
 import { rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
@@ -36,10 +36,16 @@ export const rootUnchangeableError = (): WizardError =>
   invalidAnswerError('root always has all permissions', 'choose another user');
 
 export const followsGroupsError = (user: string): WizardError =>
-  invalidAnswerError(`the roles of ${user} follow their groups`, 'change the groups at the provider, or portal.signIn in the plan');
+  invalidAnswerError(
+    `the roles of ${user} follow their groups`,
+    'change the groups at the provider, or portal.signIn in the plan',
+  );
 
 export const unknownUserError = (user: string, known: readonly string[]): WizardError =>
-  invalidAnswerError(`there is no user ${quoteValue(user)}`, didYouMean(user, known) ?? `${command('user list')} shows all users`);
+  invalidAnswerError(
+    `there is no user ${quoteValue(user)}`,
+    didYouMean(user, known) ?? `${command('user list')} shows all users`,
+  );
 
 function changedUser(user: User, { role, kind, until }: RoleChange): User {
   const others = Object.entries(user.until ?? {}).filter(([name]) => name !== role);
@@ -62,8 +68,7 @@ async function recordRequested({ plan, dir }: Workspace, change: RoleChange, now
   const isPlanned = usersOf(plan).some(({ name }) => name === user);
   if (isPlanned && present?.source !== 'request') return;
   if (!approvedUsers(history).has(user) && present?.source !== 'request') {
-    if (open.some(({ source }) => source === 'sign-in'))
-      throw followsGroupsError(user);
+    if (open.some(({ source }) => source === 'sign-in')) throw followsGroupsError(user);
     const names = [...usersOf(plan).map(({ name }) => name), ...approvedUsers(history).keys()];
     throw unknownUserError(user, names);
   }

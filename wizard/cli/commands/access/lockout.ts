@@ -1,8 +1,5 @@
 // Before auth is enabled on an adopted cluster: which of its clients get a user, and the confirmation.
 
-import { usageError } from '../../../errors/usage.js';
-import { evidenceOfUse, findLockoutsToName, kubernetesClient, type Lockout } from '../../../operations/adopt/lockout.js';
-import type { ReviewedClients } from '../../../operations/apply/scoped/bootstrap.js';
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { readAccess } from '../../../access/live.js';
@@ -10,7 +7,15 @@ import { toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { servesKubernetes } from '../../../client/client.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
+import { usageError } from '../../../errors/usage.js';
 import { clientRoles } from '../../../operations/adopt/clients.js';
+import {
+  evidenceOfUse,
+  findLockoutsToName,
+  kubernetesClient,
+  type Lockout,
+} from '../../../operations/adopt/lockout.js';
+import type { ReviewedClients } from '../../../operations/apply/scoped/bootstrap.js';
 import {
   type ClientUser,
   type ExistingClient,
@@ -21,7 +26,6 @@ import {
   roleNameOf,
 } from '../../../operations/users/existing-clients.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
-import { apiServerUser } from '../../../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { quoteIfNeeded } from '../../../util/format.js';
@@ -69,7 +73,10 @@ function printProspect(
   if (client.state === 'expired' || client.state === 'revoked') terminal.say(`${client.state}, and skipped: ${who}`);
   else if (usesHttp) terminal.warn(`locked out until it has a new password and certificate: ${who}, ${as}`);
   else if (roles.length > 0) terminal.say(`keeps access over gRPC: ${who}, ${as}`);
-  else terminal.warn(`would be locked out: ${who}${client.isPresented ? ', if a client uses it; a member presents it' : ''}`);
+  else
+    terminal.warn(
+      `would be locked out: ${who}${client.isPresented ? ', if a client uses it; a member presents it' : ''}`,
+    );
 }
 
 /** @throws WizardError `usage` unless each name is that of a client without a role */
@@ -96,7 +103,10 @@ function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options
     hint: [
       canBeUser(plan, first.name)
         ? { text: 'to keep its access', command: ['user', 'add', user, '--role', role] }
-        : { text: 'no user can have that name, so give its clients a kit', command: ['user', 'add', 'NAME', '--role', role] },
+        : {
+            text: 'no user can have that name, so give its clients a kit',
+            command: ['user', 'add', 'NAME', '--role', role],
+          },
       { text: 'to go ahead', command: ['bootstrap', '--yes', ...clients, '--lock-out', ...names] },
     ],
   });

@@ -1,4 +1,3 @@
-import { checkInvitees, givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import { join } from 'node:path';
 import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning } from '../../../access/records/synchronize.js';
@@ -10,6 +9,7 @@ import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
+import { checkInvitees, givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import type { Plan, PortalSettings } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import {
@@ -84,18 +84,20 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.warn(
       `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, dir))}`,
     );
-  if (!invitations.authIsOn) terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
+  if (!invitations.authIsOn)
+    terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
   if (!invitations.complete) terminal.warn(portalUnreachableWarning());
   const access = await checkResultingAccess(context, before, invitees, invitations);
 
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const links = linksOf(contact, invitations, approve);
   if (given.json === true) return terminal.json(given.from === undefined ? links[0] : { invitations: links });
-  printLinks(context, given, links, access, contact);
   sayWhichWereReplaced(context, invitations);
   if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(openWorkspace(context, plan));
+  // Remarks come first, so that what has to be sent stays on a small screen.
+  printLinks(context, given, links, access, contact);
   explainBrowserWarning(context, given, contact);
-  if (terminal.isOnScreen && isRunning) await explainReach(terminal, contact);
+  await explainReach(terminal, contact, isRunning);
 }
 
 /** Adds a portal to a plan without one. A guided user is offered to start it. */

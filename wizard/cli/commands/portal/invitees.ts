@@ -2,48 +2,72 @@
 
 import { resolve } from 'node:path';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
+import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { ownersOutsidePlan } from '../../../operations/credentials/name-owner.js';
-import { proposeRole } from '../../../operations/users/own-role.js';
-import type { PlanPermission } from '../../../plan/permissions.js';
+import type { Invitee } from '../../../operations/users/invitees.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
-import type { Invitee } from '../../../portal/invite.js';
+import { userNameRule } from '../../../plan/rules.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
-import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
+import { portalCommands } from '../../catalogue/portal.js';
 import type { Context } from '../../command.js';
+import { type Answers, backAnswer, textAnswer } from '../../prompts/question.js';
+import { findMisreadArgument } from '../../suggestions/command-words.js';
 import { requirePlanFile } from '../plan-file.js';
 import { parsePrefixOptions } from '../role/permissions.js';
-import { parseUntilOption } from '../until.js';
+import { noEndDate, parseUntilOption } from '../until.js';
 
-async function withNewRole(
-  context: Context,
-  plan: Plan,
-  invitee: Invitee,
-  permissions: readonly PlanPermission[],
-): Promise<Invitee> {
-  const newRole = await proposeRole(openWorkspace(context, plan), invitee.name, permissions);
-  return { ...invitee, roles: [...new Set([...invitee.roles, newRole.name])], newRole };
+async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<boolean> {
+  if (usersOf(plan).some((user) => user.name === name)) return true;
+  return ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).has(name);
 }
 
-/** Asks for the role of a new user, who can't be invited without one. */
-async function withChosenRole(context: Context, plan: Plan, invitee: Invitee): Promise<Invitee> {
-  const { name, roles } = invitee;
-  if (roles.length > 0 || usersOf(plan).some((user) => user.name === name)) return invitee;
-  if (ownersOutsidePlan(plan, await synchronizePortal(plan, context.dir, context.now())).has(name)) return invitee;
-  const { askForRole } = await import('../../prompts/role-choice.js');
-  const chosen = await askForRole(plan, name);
-  return typeof chosen === 'string' ? { ...invitee, roles: [chosen] } : withNewRole(context, plan, invitee, [chosen]);
+/** @throws WizardError `cancelled` */
+async function askForOptions({ terminal }: Context, plan: Plan, given: Options<'invite'>): Promise<Options<'invite'>> {
+  const { askForCommand } = await import('../../prompts/dialogue.js');
+  const { invitationDialogue, invitationOptions } = await import('../../prompts/new-user.js');
+  const { name, until, ...others } = given;
+  const dialogue = invitationDialogue(plan);
+  const typed = [...(given.for === undefined ? [] : ['--for', given.for]), ...(given.approve ? ['--approve'] : [])];
+  const wordsOf = (answers: Answers): readonly string[] => [...dialogue.command(answers), ...typed];
+  const answers = { ...(name !== undefined && { name }), ...(until !== undefined && { userUntil: until }) };
+  const hasValidName = name !== undefined && userNameRule(name) === undefined;
+  if ((await askForCommand(terminal, { ...dialogue, command: wordsOf }, answers, hasValidName ? 1 : 0)) === backAnswer)
+    throw new WizardError('cancelled', 'cancelled: no one was invited');
+  return { ...others, name: textAnswer(answers, 'name'), ...invitationOptions(plan, answers) };
+}
+
+/** A new user can't be invited without access. */
+async function completeOptions(
+  context: Context,
+  given: Options<'invite'>,
+  mayAsk: boolean,
+): Promise<Options<'invite'>> {
+  const { name, from, role, read, write, readwrite } = given;
+  if ((from ?? role ?? read ?? write ?? readwrite) !== undefined) return given;
+  const isSubcommand =
+    name !== undefined && findMisreadArgument({ ...portalCommands.invite, name: 'invite' }, [name]) !== undefined;
+  if (!mayAsk && !isSubcommand) return given;
+  await requirePlanFile(context);
+  const plan = await previewPlanEdit(context.dir, (text) => text);
+  if (name !== undefined && (await isUser(context, plan, name))) return given;
+  if (!isSubcommand) return askForOptions(context, plan, given);
+  throw usageError(`invite has no subcommand "${name}"`, [
+    { text: 'to list users and their open invitations', command: ['user', 'list'] },
+    { text: 'to withdraw one', command: ['invite', 'NAME', '--withdraw'] },
+  ]);
 }
 
 /** Changes nothing. @throws WizardError `usage`, `files-refused`, `cancelled` */
 export async function chooseInvitees(
   context: Context,
-  given: Options<'invite'>,
+  typed: Options<'invite'>,
   mayAsk: boolean,
 ): Promise<readonly Invitee[]> {
+  const given = await completeOptions(context, typed, mayAsk);
   const { name = '', from, role: roles = [] } = given;
   const now = context.now();
   const defaults = { roles, until: parseUntilOption(given, now) };
@@ -59,19 +83,15 @@ export async function chooseInvitees(
       `create one with ${command('role add')}, and add --role`,
     );
   await requirePlanFile(context);
+  const isPermanent = given.until === noEndDate;
+  if (from === undefined) return [{ name, ...defaults, permissions, isPermanent }];
   const plan = await previewPlanEdit(context.dir, (text) => text);
-  if (from !== undefined) {
-    const knownRoles = [rootUserAndRole, ...plan.access.roles.map((role) => role.name)];
-    const knownUsers = usersOf(plan).map((user) => user.name);
-    return readInvitees(resolve(from), {
-      defaults,
-      knownRoles,
-      knownUsers,
-      now,
-      warn: (text) => context.terminal.warn(text),
-    });
-  }
-  const invitee = { name, ...defaults };
-  if (permissions.length > 0) return [await withNewRole(context, plan, invitee, permissions)];
-  return [mayAsk ? await withChosenRole(context, plan, invitee) : invitee];
+  const invitees = await readInvitees(resolve(from), {
+    defaults,
+    knownRoles: [rootUserAndRole, ...plan.access.roles.map((role) => role.name)],
+    knownUsers: usersOf(plan).map((user) => user.name),
+    now,
+    warn: (text) => context.terminal.warn(text),
+  });
+  return invitees.map((each) => ({ ...each, isPermanent: isPermanent && each.until === undefined }));
 }

@@ -6,12 +6,11 @@ import type { Plan, PortalSettings } from '../../../plan/plan.js';
 import { portalUrl } from '../../../plan/plan.js';
 import { canRunPortal } from '../../../plan/portal-check.js';
 import { defaultPortal } from '../../../plan/values.js';
-import { type PortalPlacement, awaitsTakeover, ownPortalHost } from '../../../portal/invite.js';
+import { awaitsTakeover, ownPortalHost, type PortalPlacement } from '../../../portal/invite.js';
 import { probePort } from '../../../runtime/ports.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { resolveHost } from '../../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../../runtime/ssh/this-machine.js';
-import { detectHostAddress } from '../../../util/host-address.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Context } from '../../command.js';
 
@@ -20,9 +19,7 @@ const portsTried = 20;
 /** Where a first portal can be started: beside a member, or else on a free port of this machine. */
 export async function placeNewPortal(plan: Plan, dir: string): Promise<PortalPlacement> {
   if (canRunPortal(plan.cluster) && !(await awaitsTakeover(plan, dir))) return {};
-  const host = runtimeFor(plan).layout.sharesAddresses
-    ? undefined
-    : ownPortalHost(plan);
+  const host = runtimeFor(plan).layout.sharesAddresses ? undefined : ownPortalHost(plan);
   for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
     if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
   return { host };

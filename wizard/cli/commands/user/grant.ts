@@ -1,15 +1,18 @@
 import { formatPermissions } from '../../../access/format-keys.js';
-import { grantUserPermissions, type PermissionChange, revokeUserPermissions } from '../../../operations/users/user-permissions.js';
-import { usageError } from '../../../errors/usage.js';
-import { parsePrefixOptions } from '../role/permissions.js';
-import { type PlanPermission } from '../../../plan/permissions.js';
 import type { ExitCode } from '../../../errors/errors.js';
+import { usageError } from '../../../errors/usage.js';
 import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import { requireRole, rightsIn } from '../../../operations/users/roles.js';
+import {
+  grantUserPermissions,
+  type PermissionChange,
+  revokeUserPermissions,
+} from '../../../operations/users/user-permissions.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
+import type { PlanPermission } from '../../../plan/permissions.js';
 import type { Plan } from '../../../plan/plan.js';
 import { rootUserAndRole } from '../../../plan/plan.js';
-import { probeMembers, type Probe } from '../../../probes/members.js';
+import { type Probe, probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
 import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
@@ -19,6 +22,7 @@ import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readPlan, readWorkspace, requirePlanFile } from '../plan-file.js';
 import { chooseEndDate, printAccess } from '../resulting-access.js';
+import { parsePrefixOptions } from '../role/permissions.js';
 import { explainGrantExpiry, formatGrantExpiry } from '../until.js';
 
 /** @throws WizardError `usage` unless a role or a prefix is given */

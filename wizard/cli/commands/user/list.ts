@@ -1,4 +1,3 @@
-import { currentAdoptedUsers } from '../../../workspace/adoption.js';
 import { dayMs, daysLeft, type Ledger, type LedgerEntry } from '#pki';
 import { type RoleReport, roleRemarks, type UserReport } from '../../../access/desired/report.js';
 import { isAwaitingApproval, isPending } from '../../../access/records/decisions.js';
@@ -11,6 +10,7 @@ import { namesWithPassword } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
+import { currentAdoptedUsers } from '../../../workspace/adoption.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';

@@ -1,4 +1,3 @@
-import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { keyToLatin1, type LeaseInfo } from '#cluster';
 import { formatKey } from '../../../access/format-keys.js';
 import type { PortalView } from '../../../access/records/synchronize.js';
@@ -6,6 +5,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
+import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
 import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';

@@ -1,0 +1,117 @@
+// What a kit has for an application: its settings, and every file that they name.
+
+import { basename, join } from 'node:path';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import {
+  applicationGuide,
+  corednsSettings,
+  kubeadmConfiguration,
+  kubeadmVersions,
+  patroniSettings,
+  traefikSettings,
+} from '#templates';
+import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.js';
+import { gatewayProfile } from '../plan/gateway-certificate.js';
+import { clientUrl, type Plan } from '../plan/plan.js';
+import { userValidity } from '../plan/validity.js';
+import { controlPlaneFolder } from '../workspace/control-plane.js';
+import { kitFiles, kitFolder } from '../workspace/layout.js';
+import { withKitPassword } from './kinds/settings.js';
+import type { Artifact } from './kinds.js';
+
+type KitOwner = Pick<ApplicationUser, 'name' | 'application'>;
+
+function keyPairName({ name, application }: KitOwner): string {
+  // Renewals are uploaded to the control plane under this name.
+  if (application === 'kubernetes') return 'apiserver-etcd-client';
+  return applications[application].usesGateway ? `${name}-gateway` : name;
+}
+
+/** The files that the application uses, relative to DIR. */
+export function applicationFiles(user: KitOwner): Readonly<Record<'settings' | 'ca' | 'certificate' | 'key', string>> {
+  const folder = kitFolder(user.name);
+  return {
+    settings: join(folder, applications[user.application].file),
+    ca: kitFiles(user.name).ca,
+    certificate: join(folder, `${keyPairName(user)}.crt`),
+    key: join(folder, `${keyPairName(user)}.key`),
+  };
+}
+
+/** Where the kit's settings expect its files on the application's machines. */
+export const installFolder = (plan: Plan, { application }: KitOwner): string =>
+  application === 'kubernetes' ? controlPlaneFolder(plan) : `/etc/${application}/etcd`;
+
+/** Without the password. */
+export function applicationSettings(plan: Plan, user: KitOwner, folder = installFolder(plan, user)): string {
+  const files = applicationFiles(user);
+  const ca = join(folder, basename(files.ca));
+  const certificate = join(folder, basename(files.certificate));
+  const key = join(folder, basename(files.key));
+  const endpoints = plan.members.map(clientUrl);
+  const connection = { endpoints, ca, certificate, key };
+  switch (user.application) {
+    case 'kubernetes':
+      return kubeadmConfiguration({
+        apiVersion: kubeadmVersions[0],
+        endpoints,
+        caFile: ca,
+        certFile: certificate,
+        keyFile: key,
+      });
+    case 'patroni':
+      return patroniSettings(connection, user.name);
+    case 'coredns':
+      return corednsSettings(connection);
+    case 'traefik':
+      return traefikSettings(connection);
+  }
+}
+
+export function applicationReadme(plan: Plan, user: KitOwner): string {
+  const { ca, certificate, key } = applicationFiles(user);
+  const files = [ca, certificate, key].map((path) => basename(path));
+  return applicationGuide({ ...applications[user.application], files, folder: installFolder(plan, user) });
+}
+
+function keyPairArtifacts(plan: Plan, user: ApplicationUser): readonly Artifact[] {
+  const { name, application, keyType = plan.pki.keyType } = user;
+  const { certificate, key } = applicationFiles(user);
+  const kit = kitFiles(name);
+  if (applications[application].usesGateway) {
+    const request = { profile: gatewayProfile(name), commonName: '', names: [], ...userValidity(plan, user) };
+    return [
+      { kind: 'key-pair', path: certificate, keyPath: key, keyType, title: `gateway certificate of ${name}`, request },
+    ];
+  }
+  if (certificate === kit.certificate) return [];
+  return [
+    { kind: 'copy', path: certificate, from: kit.certificate, title: `certificate of ${name}` },
+    { kind: 'copy', path: key, from: kit.key, title: `key of ${name}` },
+  ];
+}
+
+export const applicationArtifacts = (plan: Plan, user: ApplicationUser): readonly Artifact[] => [
+  ...keyPairArtifacts(plan, user),
+  {
+    kind: 'settings',
+    path: applicationFiles(user).settings,
+    title: `${applications[user.application].title} settings of ${user.name}`,
+    content: applicationSettings(plan, user),
+    passwordPath: kitFiles(user.name).password,
+  },
+];
+
+/** Updates the copies of a replaced password, certificate or key. Edits of the plan stay pending. */
+export async function updateApplicationKits(plan: Plan, dir: string): Promise<void> {
+  for (const artifact of applicationUsersOf(plan).flatMap((user) => applicationArtifacts(plan, user))) {
+    if (artifact.kind !== 'copy' && artifact.kind !== 'settings') continue;
+    const path = join(dir, artifact.path);
+    const present = await readTextIfPresent(path);
+    if (present === undefined) continue;
+    const wanted = await (artifact.kind === 'copy'
+      ? readTextIfPresent(join(dir, artifact.from))
+      : withKitPassword(dir, artifact, present));
+    if (wanted !== undefined && wanted !== present) await replaceFile(path, wanted, privateMode);
+  }
+}

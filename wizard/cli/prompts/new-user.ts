@@ -1,0 +1,145 @@
+// What the set-up, the menu and `quorate invite` ask about a new user: name, access and end date.
+
+import { WizardError } from '../../errors/errors.js';
+import type { Finding } from '../../errors/finding.js';
+import { applicationNames, applications } from '../../plan/applications.js';
+import { parsePlan } from '../../plan/parse.js';
+import { invitedUsersOf, type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
+import { rolePresets } from '../../plan/presets.js';
+import { expiryRule, noEndDate, parseDuration, parseExpiry } from '../../plan/until.js';
+import type { Dialogue } from './dialogue.js';
+import { type Answers, createChoiceQuestion, createTextQuestion, type Question, textAnswer } from './question.js';
+import { grantsOf, prefixQuestion } from './role-questions.js';
+
+export const rootExistsFinding: Finding = { what: 'user root exists in every cluster', hint: 'its kit is users/root' };
+
+/** Begins the answer of a user who gets an existing role. */
+export const existingRolePrefix = 'role ';
+const applicationPrefix = 'for ';
+const sameAccess = 'same';
+
+type ChoiceRow = readonly [value: string, label: string, description: string];
+
+function endDateFinding(until: string): Finding | undefined {
+  if (until === noEndDate || parseDuration(until) > 0) return undefined;
+  return expiryRule(until) ?? (parseExpiry(until) > Date.now() ? undefined : { what: `${until} is in the past` });
+}
+
+export const endDateQuestion = (id: string, message = 'End date'): Question =>
+  createTextQuestion(id, `${message}, such as 2030-01-31 or 30d`, noEndDate, endDateFinding);
+
+interface AccessQuestionOptions {
+  /** Begins the ids, which end with Access, Prefix and Until. */
+  readonly id: string;
+  readonly name: string;
+  readonly roles: readonly Role[];
+  /** Choices before and after the usual ones. */
+  readonly first?: readonly ChoiceRow[];
+  readonly last?: readonly ChoiceRow[];
+}
+
+export function newAccessQuestions(answers: Answers, options: AccessQuestionOptions): readonly Question[] {
+  const { id, name, roles, first = [], last = [] } = options;
+  const access = createChoiceQuestion(`${id}Access`, `Permissions of ${name}`, [
+    ...first,
+    ['readwrite', 'read and write', 'a new role for the keys under a prefix, which you enter next'],
+    ['read', 'read', 'a new role for the keys under a prefix, which you enter next'],
+    ...roles.map((role): ChoiceRow => [existingRolePrefix + role.name, `the role ${role.name}`, grantsOf(role)]),
+    [rootUserAndRole, 'everything', 'as root: every key, users, roles and members'],
+    ...last,
+  ]);
+  const chosen = answers[access.id];
+  if (chosen === sameAccess) return [access];
+  const prefix = { ...prefixQuestion, id: `${id}Prefix`, message: `Key prefix of ${name}`, default: `/${name}/` };
+  const hasPrefix = chosen === 'read' || chosen === 'readwrite';
+  return [access, ...(hasPrefix ? [prefix] : []), endDateQuestion(`${id}Until`, `End date for ${name}`)];
+}
+
+function newNameFinding(plan: Plan, name: string): Finding | undefined {
+  if (name === rootUserAndRole) return rootExistsFinding;
+  const users = [...plan.access.users, { name }];
+  try {
+    parsePlan({ ...plan, access: { ...plan.access, users } }, 'the plan');
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof WizardError)) throw error;
+    return error.findings.find(({ severity }) => severity === 'error') ?? { what: error.message };
+  }
+}
+
+/** The options of `user add` and `invite` that the answers stand for. */
+export interface AnsweredOptions {
+  readonly role?: string[];
+  readonly read?: string[];
+  readonly readwrite?: string[];
+  readonly for?: string;
+  readonly until?: string;
+}
+
+export function answeredOptions(answers: Answers): AnsweredOptions {
+  const access = textAnswer(answers, 'userAccess');
+  if (access === sameAccess) return {};
+  const until = textAnswer(answers, 'userUntil', noEndDate);
+  const end = until === noEndDate ? {} : { until };
+  if (access === 'read' || access === 'readwrite') return { [access]: [textAnswer(answers, 'userPrefix')], ...end };
+  if (access.startsWith(applicationPrefix)) return { for: access.slice(applicationPrefix.length), ...end };
+  return { role: [access.replace(existingRolePrefix, '')], ...end };
+}
+
+const optionWords = (options: AnsweredOptions): readonly string[] =>
+  Object.entries(options).map(([option, value]) => `--${option}=${value}`);
+
+const applicationChoices = applicationNames.map(
+  (name): ChoiceRow => [
+    applicationPrefix + name,
+    `those that ${applications[name].title} needs`,
+    `${rolePresets[name]?.summary ?? 'root, for the API server'}; the kit has its settings`,
+  ],
+);
+
+export const additionDialogue = (plan: Plan): Dialogue => ({
+  questions: [createTextQuestion('name', 'User name', 'ann', (name) => newNameFinding(plan, name))],
+  followUps: (answers) =>
+    newAccessQuestions(answers, {
+      id: 'user',
+      name: textAnswer(answers, 'name'),
+      roles: plan.access.roles,
+      last: applicationChoices,
+    }),
+  confirmation: 'here',
+  command: (answers) => ['user', 'add', textAnswer(answers, 'name'), ...optionWords(answeredOptions(answers))],
+});
+
+/** Without `--until`, a user who is invited again would keep their end date. */
+export function invitationOptions(plan: Plan, answers: Answers): AnsweredOptions {
+  const hasEndDate = plan.access.users.some(({ name, until }) => name === answers.name && until !== undefined);
+  const options = answeredOptions(answers);
+  return hasEndDate && answers.userAccess !== sameAccess ? { until: noEndDate, ...options } : options;
+}
+
+export function invitationDialogue(plan: Plan): Dialogue {
+  const wasInvited = (name: string): boolean => invitedUsersOf(plan).some((user) => user.name === name);
+  const unchanged: ChoiceRow = [
+    sameAccess,
+    'as before',
+    'a new link; other permissions only until the user has joined',
+  ];
+  return {
+    questions: [
+      createTextQuestion('name', 'User name', 'ann', (name) =>
+        wasInvited(name) ? undefined : newNameFinding(plan, name),
+      ),
+    ],
+    followUps(answers) {
+      const name = textAnswer(answers, 'name');
+      return newAccessQuestions(answers, {
+        id: 'user',
+        name,
+        roles: plan.access.roles,
+        first: wasInvited(name) ? [unchanged] : [],
+      });
+    },
+    confirmation: 'here',
+    command: (answers) => ['invite', textAnswer(answers, 'name'), ...optionWords(invitationOptions(plan, answers))],
+  };
+}

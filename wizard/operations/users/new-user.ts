@@ -1,0 +1,66 @@
+// Turns what was asked for a user into their entry in the plan.
+
+import { isDeepStrictEqual } from 'node:util';
+import { usageError } from '../../errors/usage.js';
+import { type ApplicationName, applicationNames, applications } from '../../plan/applications.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import { type Plan, type Role, rootUserAndRole, type User } from '../../plan/plan.js';
+import { rolePresets } from '../../plan/presets.js';
+import { endDatesOf } from '../../plan/until.js';
+import { quoteValue } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { resolveRoles } from './own-role.js';
+
+export interface UserRequest {
+  readonly name: string;
+  readonly roles: readonly string[];
+  readonly permissions: readonly PlanPermission[];
+  readonly application?: ApplicationName | undefined;
+  readonly until?: string | undefined;
+  /** Deletes the end dates of an existing user. */
+  readonly isPermanent?: boolean;
+  readonly password?: boolean;
+  readonly longLived?: boolean;
+}
+
+/** `app` stands for the user's own application, as in `quorate init`. @throws WizardError `usage` */
+export function parseApplication(given: string | undefined): ApplicationName | undefined {
+  const application = applicationNames.find((name) => name === given);
+  if (application !== undefined || given === undefined || given === 'app') return application;
+  throw usageError(
+    `${quoteValue(given)} is not one of ${applicationNames.join(', ')}`,
+    'other gRPC clients use an ordinary kit; for an end date, use --until',
+  );
+}
+
+/** An existing user keeps their roles, and only gets the application's files. */
+function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
+  const { name, roles, permissions, application } = request;
+  if (application === undefined || roles.length + permissions.length > 0) return request;
+  const known = access.users.find((user) => user.name === name);
+  if (known !== undefined) return { ...request, roles: known.roles };
+  const preset = rolePresets[application];
+  if (preset === undefined) return { ...request, roles: [rootUserAndRole] };
+  const role = access.roles.find((each) => each.name === application);
+  if (isDeepStrictEqual(role?.permissions, preset.permissions)) return { ...request, roles: [application] };
+  return { ...request, permissions: preset.permissions };
+}
+
+/** Changes nothing. */
+export async function describeNewUser(
+  workspace: Workspace,
+  request: UserRequest,
+): Promise<{ readonly user: User; readonly newRole: Role | undefined }> {
+  const { name, application, until, isPermanent, password, longLived } = request;
+  const { roles, newRole } = await resolveRoles(workspace, withUsualAccess(workspace.plan, request));
+  const needsPassword = application !== undefined && applications[application].usesGateway === true;
+  const user: User = {
+    name,
+    roles,
+    ...((until !== undefined || isPermanent) && { until: endDatesOf(roles, until) }),
+    ...(longLived && { longLived }),
+    ...(application && { application }),
+    password: password === true || needsPassword,
+  };
+  return { user, newRole };
+}

@@ -1,0 +1,24 @@
+// etcd's JSON gateway rejects certificates with a common name. The one in a kit names its user as the organization
+// instead, which no name constraint of a CA restricts, and which gives no access.
+
+import { type CustomProfile, type LedgerEntry, leafDaysMax } from '#pki';
+
+const profileName = 'kit-gateway';
+
+export const gatewayProfile = (user: string): CustomProfile => ({
+  name: profileName,
+  extendedUsages: ['clientAuth'],
+  nameKinds: [],
+  namesRequired: false,
+  commonName: 'absent',
+  organization: user,
+  daysDefault: 365,
+  daysMax: leafDaysMax,
+});
+
+/** The common name, or the user whose kit has this gateway certificate. */
+export const certificateOwner = ({ profile, subject, organization = '' }: LedgerEntry): string =>
+  profile === profileName && subject === '' ? organization : subject;
+
+/** Selects the gateway certificates of all kits from a ledger. */
+export const gatewayQuery = { subject: '', profiles: [profileName] } as const;
