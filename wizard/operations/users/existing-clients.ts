@@ -8,8 +8,8 @@ import { recordFoundCertificates } from '../../certificates/ca-history.js';
 import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import type { Plan, Role } from '../../plan/plan.js';
-import { type Probe, tryRead, withNewConnection } from '../../probes/members.js';
-import { trySignIn } from '../../probes/users.js';
+import { type Probe, tryRead } from '../../probes/members.js';
+import { tryCertificateSignIn } from '../../probes/users.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { type KnownClient, recordClients, recordedClients } from '../../workspace/adoption.js';
 import { withDirLedger } from '../../workspace/authority.js';
@@ -133,7 +133,7 @@ export const existingClientProbe = (known: KnownClient): Probe => ({
     const { name, file } = known;
     const tls = { ...at.tls, ...(await readClientCredentials(known)) };
     const hint = [{ text: 'to give it a kit', command: ['user', 'add', name, '--role', 'ROLE'] }];
-    return withNewConnection(at.member, tls, (client) => trySignIn(client, at, { name, what: file, hint }));
+    return tryCertificateSignIn(at, tls, { name, what: file, hint });
   },
 });
 
