@@ -4,17 +4,20 @@ export { corednsSettings, patroniSettings, traefikSettings } from './application
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
 export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.js';
+export { type Kit, kitReadme } from './kit.js';
 export {
-  dailyRenewalCommands,
   etcdctlSources,
-  type Kit,
+  type KitShell,
   kitEnvironment,
   kitLoginLine,
   kitPowerShell,
-  kitReadme,
+  kitPreamble,
   kitTestCommand,
+  loadKitLine,
   reloadExample,
-} from './kit.js';
+  renewKitLine,
+  standaloneEtcdctlLine,
+} from './kit-lines.js';
 export {
   type ExternalEtcd,
   isNamespaceName,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { environmentFile, type Kit, kitEnvironment, kitReadme, quoteShellIfNeeded, TemplateError } from '#templates';
+import { addRelocation } from '../../wizard/artifacts/kit-relocation.js';
 import { judge } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 
@@ -70,7 +71,7 @@ for (const shell of ['sh', 'dash', 'bash'] as const) {
 test('a comment cannot break out of its line', (t) => {
   const text = environmentFile(['m1\nETCD_NAME=evil'], { ETCD_NAME: 'm1' });
   t.is(text, '# m1 ETCD_NAME=evil\nETCD_NAME=m1\n');
-  t.is(kitEnvironment({ ...kitAt('/x'), user: 'a\nexport A=1' }).split('\n').length, 6);
+  t.is(kitEnvironment({ ...kitAt('/x'), user: 'a\nexport A=1' }, []).split('\n').length, 6);
 });
 
 for (const value of ['\0', 'a\0b', '\u0007', '\u001b[2J', '\r', '\u0085']) {
@@ -106,11 +107,14 @@ for (const [shell, [options, heading]] of Object.entries(shells))
     for (const name of ['app', "o'neil", 'a b', 'Zoë’s $HOME']) {
       const kit = {
         ...kitAt('/the/admin'),
+        user: name,
         certificateFile: `/the/admin/${name}.crt`,
         keyFile: `/the/admin/${name}.key`,
       };
       const [, block = ''] = new RegExp(`^In ${heading}\\b.*:\\n\\n((?: {4}.*\\n)+)`, 'm').exec(kitReadme(kit)) ?? [];
       const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorate unpacked ')));
+      writeFileSync(join(folder, `${name}.env`), addRelocation(kitEnvironment(kit), name));
+      writeFileSync(join(folder, `${name}.crt`), '');
       const environment = execFileSync(shell, [...options, `${block}\nenv`], { cwd: folder, encoding: 'utf8' });
       for (const line of [
         'ETCDCTL_ENDPOINTS=https://127.0.0.1:2379,https://[::1]:22379',

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
-import { quoteShellIfNeeded } from '#templates';
+import { loadKitLine, quoteShellIfNeeded } from '#templates';
 import { command } from '../../errors/hints.js';
+import { usesMlDsa } from '../../plan/ml-dsa-checks.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { findInPath } from '../../util/find-in-path.js';
-import { kitFiles } from '../../workspace/layout.js';
+import { kitFolder } from '../../workspace/layout.js';
 import type { Context } from '../command.js';
 
 // Suggested next commands.
@@ -32,23 +33,25 @@ function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | un
   return prefixes.map((prefix) => `${prefix}hello`).find((key) => !named.includes(key));
 }
 
-/** Example commands for a running cluster, using etcdctl if it is installed and needs no tunnel. */
+/** Example commands for a running cluster, using etcdctl if it is installed, can read the keys, and needs no tunnel. */
 export async function exampleCommandLines(
   plan: Plan,
-  { dir, terminal }: Context,
+  { dir, terminal, environment }: Context,
   isDirect = true,
 ): Promise<readonly string[]> {
   const user = exampleUser(plan);
   const key = exampleKey(plan, user);
   const put = key === undefined ? undefined : `put ${quoteShellIfNeeded(key)} world`;
   const status = command('status');
-  if (isDirect && (await findInPath('etcdctl')))
+  if (isDirect && !usesMlDsa(plan) && (await findInPath('etcdctl')))
     return [
-      `. ${quoteShellIfNeeded(terminal.path(join(dir, kitFiles(user.name).environment)))}`,
+      loadKitLine(terminal.path(join(dir, kitFolder(user.name))), user.name),
       `etcdctl ${put ?? 'endpoint health'}`,
       status,
     ];
-  return key === undefined ? [status] : [command('kv put', key, 'world'), status];
+  // Otherwise `kv` would write to the cluster of the kit that the shell has loaded.
+  const asUser = environment.ETCDCTL_ENDPOINTS ? ['--as', user.name] : [];
+  return key === undefined ? [status] : [command('kv put', key, 'world', ...asUser), status];
 }
 
 /** Suggests `quorate upkeep` when all members were started, unless it has run or has a timer. */

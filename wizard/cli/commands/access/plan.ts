@@ -1,6 +1,6 @@
 import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { standaloneEtcdctlLine } from '#templates';
 import { applyDeclaredAccess, compareAccess } from '../../../access/declared.js';
 import { declarationOnly, planFacts } from '../../../access/desired/facts.js';
 import { openDirSite } from '../../../access/dir-site.js';
@@ -151,10 +151,8 @@ async function authOff(
 ): Promise<string> {
   const endpoints = parseEndpointsOption(given).join(',');
   const { cacert, cert, key } = given;
-  const flags = Object.entries({ endpoints, cacert, cert, key }).flatMap(([flag, value]) =>
-    typeof value === 'string' ? [`--${flag} ${quoteShellIfNeeded(value)}`] : [],
-  );
+  const enable = standaloneEtcdctlLine({ endpoints, cacert, cert, key }, 'auth enable');
   const first = (await servesKubernetes(client, signal)) ? `${missingApiServerUserHint}; then ` : '';
-  const foreign = `create the user root with the role root, then etcdctl ${flags.join(' ')} auth enable`;
+  const foreign = `create the user root with the role root, then ${enable}`;
   return `auth is disabled, so permissions have no effect; to enable it: ${first}${endpoints === '' ? command('bootstrap') : foreign}`;
 }

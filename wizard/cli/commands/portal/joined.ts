@@ -1,9 +1,8 @@
 // What `quorate join` does once the kit is written.
 
-import { join } from 'node:path';
 import { EtcdClient } from '#cluster';
 import { readClientFiles } from '#pki';
-import { dailyRenewalCommands, etcdctlSources, quotePowerShell, quoteShellIfNeeded } from '#templates';
+import { etcdctlSources, loadKitLine, renewKitLine } from '#templates';
 import { findSignInProblem } from '../../../access/try-kit.js';
 import { command, withoutCaller } from '../../../errors/hints.js';
 import { findKit } from '../../../operations/users/kit-folder.js';
@@ -15,6 +14,7 @@ import { confirm } from '../../prompts/ask.js';
 import type { Terminal } from '../../terminal.js';
 
 const isWindows = process.platform === 'win32';
+const shell = isWindows ? 'powershell' : 'sh';
 
 /** A failure is only a warning: the kit is complete, and may be meant for another network. */
 export async function testConnection({ terminal, signal }: Context, folder: string, cluster: string): Promise<boolean> {
@@ -42,12 +42,8 @@ export async function offerRenewal(
   return 'failed';
 }
 
-export function firstCommands({ name, example }: JoinedKit, folder: string): string {
-  const settings = isWindows
-    ? `cd ${quotePowerShell(folder)}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`
-    : `. ${quoteShellIfNeeded(join(folder, `${name}.env`))}`;
-  return `${settings}\n${example}`;
-}
+export const firstCommands = ({ name, example }: JoinedKit, folder: string): string =>
+  `${loadKitLine(folder, name, shell)}\n${example}`;
 
 export async function explainMissingClient(terminal: Terminal): Promise<void> {
   if ((await findInPath(isWindows ? 'etcdctl.exe' : 'etcdctl')) !== undefined) return;
@@ -58,10 +54,9 @@ export async function explainMissingClient(terminal: Terminal): Promise<void> {
 
 /** After a failure, the script has said what to do. */
 export function explainRenewal(terminal: Terminal, folder: string, scheduling: Scheduling): void {
-  const script = `sh ${quoteShellIfNeeded(join(folder, 'renew.sh'))}`;
   if (scheduling === 'not-tried') {
     terminal.say('to renew it automatically, run this once:');
-    terminal.sayCommands(isWindows ? dailyRenewalCommands.powershell : `${script} --daily`);
+    terminal.sayCommands(renewKitLine('daily', shell, folder));
   }
   terminal.say("a service has to reload the certificate after each renewal: see --reload in the kit's README.md");
 }

@@ -1,0 +1,133 @@
+// The lines with which a user loads, tests and renews a client kit. Those for `sh` also work in bash, zsh and fish.
+
+import { quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.js';
+
+export type KitShell = 'sh' | 'powershell';
+
+/** Paths are absolute, or names of files in the folder where the kit is unpacked. */
+export interface KitSettings {
+  readonly user: string;
+  readonly cluster: string;
+  readonly endpoints: readonly string[];
+  readonly caFile: string;
+  readonly certificateFile: string;
+  readonly keyFile: string;
+}
+
+/** A key or prefix that the user may read. */
+export interface KitExample {
+  readonly key: string;
+  readonly isPrefix: boolean;
+}
+
+export const fileName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+
+const oneLine = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
+
+const titleComment = ({ user, cluster }: KitSettings): string =>
+  `# ${oneLine(user)} on the cluster ${oneLine(cluster)}, for etcdctl`;
+
+/** A value without a slash is a file name in the kit's folder. */
+const pathWord = (path: string): string =>
+  path.includes('/') ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`;
+
+/** The commands before the settings of a NAME.env. Kits are validated against these exact lines. */
+export const kitPreamble: readonly string[] = [
+  '# Forgets the password of a kit that was loaded before. The second line is for fish.',
+  `! command -v unset >/dev/null || eval 'test -z "\${ETCDCTL_CERT:-}" || unset ETCDCTL_USER ETCDCTL_PASSWORD'`,
+  'command -v unset >/dev/null || test -z "$ETCDCTL_CERT" || set -e ETCDCTL_USER ETCDCTL_PASSWORD',
+  '# etcdctl needs ETCDCTL_API up to 3.3, and warns about it from 3.6 on.',
+  '! command -v etcdctl >/dev/null || etcdctl version >/dev/null 2>&1 || export ETCDCTL_API=3',
+];
+
+/** NAME.env: the settings for etcdctl, to be sourced by a shell. */
+export function kitEnvironment(kit: KitSettings, preamble = kitPreamble): string {
+  const variables: Readonly<Record<string, string>> = {
+    ETCDCTL_ENDPOINTS: quoteShell(kit.endpoints.join(',')),
+    ETCDCTL_CACERT: pathWord(kit.caFile),
+    ETCDCTL_CERT: pathWord(kit.certificateFile),
+    ETCDCTL_KEY: pathWord(kit.keyFile),
+  };
+  const lines = Object.entries(variables).map(([name, word]) => `export ${name}=${word}`);
+  return [titleComment(kit), ...preamble, ...lines, ''].join('\n');
+}
+
+/** Makes etcdctl sign in with the password that is beside the certificate. It follows the other settings. */
+export const kitLoginLine = (user: string): string =>
+  `export ETCDCTL_USER=${quoteShellIfNeeded(user)}:"$(cat "$(dirname "$ETCDCTL_CERT")"/${quoteShellIfNeeded(`${user}.password`)})"`;
+
+/** Like `kitEnvironment`. @param folder an expression for the kit's folder */
+export const powerShellSettings = (
+  { endpoints, caFile, certificateFile, keyFile }: KitSettings,
+  folder = '$PWD',
+): readonly string[] => [
+  'if ($env:ETCDCTL_CERT) { Remove-Item env:ETCDCTL_USER, env:ETCDCTL_PASSWORD -ErrorAction Ignore }',
+  // Only the v2 API has mkdir. `etcdctl version` would write to stderr, which Windows PowerShell treats as an error.
+  "if ((Get-Command etcdctl -ErrorAction Ignore) -and (etcdctl --help) -match 'mkdir') { $env:ETCDCTL_API = '3' }",
+  `$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoints.join(','))}`,
+  ...Object.entries({ CACERT: caFile, CERT: certificateFile, KEY: keyFile }).map(
+    ([name, path]) => `$env:ETCDCTL_${name} = Join-Path ${folder} ${quotePowerShell(fileName(path))}`,
+  ),
+];
+
+/** NAME.ps1: the same settings for PowerShell. */
+export function kitPowerShell(kit: KitSettings): string {
+  // With Invoke-Expression, which no execution policy restricts, there is no script file.
+  const folder = '$(if ($PSScriptRoot) { $PSScriptRoot } else { $PWD })';
+  return [titleComment(kit), ...powerShellSettings(kit, folder), ''].join('\r\n');
+}
+
+/** Loads the settings of the kit in a folder. Only kits from the portal have a file for PowerShell. */
+export const loadKitLine = (folder: string, user: string, shell: KitShell = 'sh'): string =>
+  shell === 'sh'
+    ? `. ${quoteShellIfNeeded(`${folder}/${user}.env`)}`
+    : `cd ${quotePowerShell(folder)}; Get-Content ${user}.ps1 -Raw | Invoke-Expression`;
+
+/** The command with which a user tests a kit. It never writes, because any key may be in use, and prints no values. */
+export function kitTestCommand(example: KitExample | undefined, shell: KitShell = 'sh'): string {
+  if (example === undefined) return 'etcdctl endpoint health';
+  const { key, isPrefix } = example;
+  const options = [
+    '--keys-only',
+    ...(isPrefix ? ['--limit=5', '--prefix'] : []),
+    ...(key.startsWith('-') ? ['--'] : []),
+  ];
+  const isPlain = /^[\w/][\w/.-]*$/.test(key);
+  const word = shell === 'sh' || isPlain ? quoteShellIfNeeded(key) : quotePowerShell(key);
+  return `etcdctl get ${options.join(' ')} ${word}`;
+}
+
+/** Renews a kit from the portal. @param folder undefined for the working directory */
+export function renewKitLine(when: 'once' | 'daily', shell: KitShell, folder?: string): string {
+  if (shell === 'sh') {
+    const script = folder === undefined ? 'renew.sh' : quoteShellIfNeeded(`${folder}/renew.sh`);
+    return `sh ${script}${when === 'daily' ? ' --daily' : ''}`;
+  }
+  const change = folder === undefined ? '' : `cd ${quotePowerShell(folder)}; `;
+  return `${change}powershell -ExecutionPolicy Bypass -File renew-kit.ps1${when === 'daily' ? ' -Daily' : ''}`;
+}
+
+/** Sets the command that runs after each renewal, in the kit's folder. */
+export const reloadExample = "sh renew.sh --reload 'systemctl restart SERVICE'";
+
+type EtcdctlConnection = Readonly<Record<'endpoints' | 'cacert' | 'cert' | 'key', string | undefined>>;
+
+/**
+ * An etcdctl command that does not depend on the kit that the shell has loaded. It has variables instead of flags,
+ * because etcdctl refuses a flag whose variable is set.
+ */
+export function standaloneEtcdctlLine(connection: EtcdctlConnection, words: string): string {
+  const variables = Object.entries({ user: undefined, api: '3', ...connection }).map(
+    ([name, value]) => [`ETCDCTL_${name.toUpperCase()}`, value] as const,
+  );
+  const removed = variables.flatMap(([name, value]) => (value === undefined ? `-u ${name}` : []));
+  const set = variables.flatMap(([name, value]) => (value === undefined ? [] : `${name}=${quoteShellIfNeeded(value)}`));
+  return ['env', ...removed, ...set, 'etcdctl', words].join(' ');
+}
+
+/** Where users get etcdctl. */
+export const etcdctlSources = {
+  debian: 'sudo apt install etcd-client',
+  macos: 'brew install etcd',
+  releases: 'https://github.com/etcd-io/etcd/releases',
+} as const;
