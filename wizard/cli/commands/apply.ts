@@ -3,6 +3,7 @@ import type { ApplyStep } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { alarmKinds } from '../../client/maintenance.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { applyChanges, planApply } from '../../operations/apply/apply.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
@@ -126,7 +127,10 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
   if (isPortalOutdated) return exitCodes.pending;
   await uploadCertificates(workspace);
   await warnOfOpenConnections(workspace);
-  await reportChangesNotInEffect(workspace);
+  await reportChangesNotInEffect(
+    workspace,
+    context.terminal.interactive ? command('apply --live') : command('apply --live --yes'),
+  );
   return exitCodes.done;
 }
 

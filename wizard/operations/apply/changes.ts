@@ -148,8 +148,8 @@ function findSilentMembers({ plan }: Workspace, { serving }: LiveMembers): Wizar
   ];
 }
 
-export const describeNotInEffect = (changes: readonly Change[]): string =>
-  `not in effect yet: ${summarizeChanges(changes)}. To apply everything: ${command('apply --live')}`;
+export const describeNotInEffect = (changes: readonly Change[], apply = command('apply --live')): string =>
+  `not in effect yet: ${summarizeChanges(changes)}. To apply everything: ${apply}`;
 
 /** Says how to achieve the changes that an apply does not make. What applies to several is said once. */
 export function reportManualSteps(report: Reporter, changes: readonly Change[]): void {

@@ -30,7 +30,10 @@ judge('tmux', 'etcdctl').test(
 
     const filesOnly = open();
     await choose(filesOnly, 'Apply these changes', 'Only write');
-    t.regex(await filesOnly.shows(/ended with 0/), /not in effect yet: .*role writer/);
+    t.regex(
+      await filesOnly.shows(/ended with 0/),
+      /not in effect yet: .*role writer.*withdrawn: app \(write prefix \/app\/\)/s,
+    );
     t.regex(settings(), /MAX_TXN_OPS/);
     t.is(cluster.pid('m1'), pid);
 

@@ -33,7 +33,7 @@ test('init from a plan file, plan, apply and init again agree on one DIR', async
   t.is(apply.code, 0);
   t.regex(
     apply.stderr,
-    /^no file in .* needs a change\nnot in effect yet: member m1 .*quorate apply --live --dir .*\n$/,
+    /^no file in .* needs a change\nnot in effect yet: member m1 .*quorate apply --live --yes --dir .*\n$/,
   );
   const again = await quorate(['--dir', dir, '--yes']);
   t.deepEqual([again.code, again.stdout], [0, init.stdout]);

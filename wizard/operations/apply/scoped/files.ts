@@ -5,6 +5,7 @@ import type { LiveAccess } from '../../../access/drift.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { updatePasswords } from '../../../access/passwords.js';
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
+import { describeWithdrawnAccess } from '../../../access/withdrawn.js';
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { formatChangeCount } from '../../../artifacts/apply.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
@@ -81,12 +82,29 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
   };
 }
 
-/** Ends a command that runs only some phases. A failure to observe the cluster does not change its result. */
-export async function reportChangesNotInEffect(session: Session): Promise<void> {
+const maxUsersNamed = 10;
+
+async function warnOfWithdrawnAccess({ plan, dir, signal, report }: Workspace, apply: string): Promise<void> {
+  const live = await readLiveAccess(plan, dir, signal);
+  const users = 'unknown' in live ? [] : describeWithdrawnAccess(live.facts);
+  if (users.length === 0) return;
+  const more = users.length > maxUsersNamed ? [`and ${users.length - maxUsersNamed} more`] : [];
+  const named = [...users.slice(0, maxUsersNamed), ...more].join('; ');
+  report.warn(`these users still have access that the plan has withdrawn: ${named}`);
+  report.hint(apply);
+}
+
+/**
+ * Ends a command that runs only some phases. A failure to observe the cluster does not change its result.
+ * @param apply the command that runs the others
+ */
+export async function reportChangesNotInEffect(session: Session, apply: string): Promise<void> {
   try {
-    const { changes } = await listChanges(await reopenWorkspace(session), { depth: 'quick' }, []);
+    const workspace = await reopenWorkspace(session);
+    const { changes } = await listChanges(workspace, { depth: 'quick' }, []);
     reportManualSteps(session.report, changes);
-    if (changes.some(isAutomatic)) session.report.say(describeNotInEffect(changes.filter(isAutomatic)));
+    if (changes.some(isAutomatic)) session.report.say(describeNotInEffect(changes.filter(isAutomatic), apply));
+    if (changes.some(({ kind }) => kind === 'role' || kind === 'user')) await warnOfWithdrawnAccess(workspace, apply);
   } catch (error) {
     if (session.signal.aborted || !(error instanceof WizardError || error instanceof ClusterError)) throw error;
     session.report.warn(`the running cluster was not compared with the plan: ${error.message}`);
