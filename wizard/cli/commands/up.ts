@@ -1,8 +1,10 @@
+import { pathExists } from '#pki';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
+import { describeOrphans, stopOrphans } from '../../runtime/local/orphans.js';
 import { membersWithPidFiles } from '../../workspace/pid-files.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
@@ -59,9 +61,11 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
 /** `quorate down`: also works with an invalid plan, and without one if members run. */
 export async function downCommand(context: Context, { json }: Options<'down'>): Promise<void> {
   const { terminal, dir } = context;
-  if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
-  const stopped = await stopCluster(context);
-  if (json === true) terminal.json({ stopped });
+  const orphans = await stopOrphans(dir);
+  if (orphans.length > 0) terminal.done(`stopped ${describeOrphans(orphans)}, whose folder was deleted`);
+  else if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
+  const stopped = (await pathExists(dir)) ? await stopCluster(context) : [];
+  if (json === true) terminal.json({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] });
   terminal.done(
     stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`,
   );

@@ -1,0 +1,45 @@
+// Members and a portal that still run although their DIR was deleted, with its pid files. Only Linux shows them.
+
+import { readdir, readFile, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { portalFolder } from '../../workspace/layout.js';
+import { dirOfProcess } from '../../workspace/pid-files.js';
+import { type ProcessIdentity, processIdentity, readProcessEnv } from '../../workspace/process-identity.js';
+import { stopProcess } from '../processes.js';
+
+export interface Orphan {
+  /** Undefined for the portal. */
+  readonly member: string | undefined;
+  readonly identity: ProcessIdentity;
+}
+
+const linkOf = (pid: number | 'self', name: string): Promise<string> =>
+  readlink(`/proc/${pid}/${name}`).catch(() => '');
+
+async function inspectProcess(pid: number, dir: string): Promise<Orphan | undefined> {
+  // They run in DIR. If it was only moved, the link has its new path.
+  if (!(await linkOf(pid, 'cwd')).endsWith(' (deleted)')) return undefined;
+  // In a container, the same path is another folder.
+  if ((await linkOf(pid, 'ns/mnt')) !== (await linkOf('self', 'ns/mnt'))) return undefined;
+  const identity = processIdentity(pid);
+  if (dirOfProcess(pid) === dir) return { member: readProcessEnv(pid, 'ETCD_NAME'), identity };
+  const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+  const isPortal = commandLine.endsWith(`\0portal\0--folder\0${join(dir, portalFolder())}\0`);
+  return isPortal ? { member: undefined, identity } : undefined;
+}
+
+export async function findOrphans(dir: string): Promise<readonly Orphan[]> {
+  const pids = (await readdir('/proc').catch(() => [])).map(Number).filter(Number.isInteger);
+  const found = await Promise.all(pids.map((pid) => inspectProcess(pid, dir)));
+  return found.filter((orphan) => orphan !== undefined);
+}
+
+export const describeOrphans = (orphans: readonly Orphan[]): string =>
+  orphans.map(({ member = 'the portal', identity }) => `${member} (pid ${identity.pid})`).join(', ');
+
+/** @throws WizardError `member-failed` */
+export async function stopOrphans(dir: string): Promise<readonly Orphan[]> {
+  const orphans = await findOrphans(dir);
+  await Promise.all(orphans.map(({ member = 'the portal', identity }) => stopProcess(member, identity)));
+  return orphans;
+}
