@@ -2,7 +2,8 @@
 
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
-import { hasPeerNetwork, type Member, type NewMember, type Plan } from '../../../plan/plan.js';
+import { isLoopback, urlHost } from '../../../plan/address.js';
+import { hasPeerNetwork, type Member, type NewMember, type Plan, peerHostOf } from '../../../plan/plan.js';
 import { addressFields, publicAddress } from '../../../plan/server-addresses.js';
 import { isLogin, parseServer } from '../../../plan/server-list.js';
 import { quoteValue } from '../../../util/format.js';
@@ -45,7 +46,30 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
       `the members have a separate peer network, so ${name} needs an address in it`,
       `give both addresses: ${address},PEERHOST`,
     );
-  return { ...member, ...(peerHost && { peerHost }) };
+  const added = { ...member, ...(peerHost && { peerHost }) };
+  refuseOtherNetwork(plan, added);
+  return added;
+}
+
+/** The plan's rules would report this as a mistake in the file. @throws WizardError `plan-refused` */
+function refuseOtherNetwork({ cluster, members }: Plan, member: NewMember): void {
+  const other = members.find(({ name }) => name !== member.name);
+  if (cluster.run !== 'local' || other === undefined) return;
+  if (isLoopback(peerHostOf(other)) === isLoopback(peerHostOf(member))) return;
+  throw new WizardError(
+    'plan-refused',
+    `${member.name} can't be at ${peerHostOf(member)} while ${other.name} is at ${peerHostOf(other)}: either all members use loopback, or none`,
+    {
+      hint: `use the address ${urlHost(peerHostOf(other))}:${member.clientPort}`,
+    },
+  );
+}
+
+/** Names that several members all have, as from `init --san`, belong to the cluster. */
+export function withClusterAddresses({ members: [first, ...others] }: Plan, member: NewMember): NewMember {
+  if (first === undefined || others.length === 0) return member;
+  const shared = first.addresses.filter((name) => others.every(({ addresses }) => addresses.includes(name)));
+  return { ...member, addresses: [...new Set([...(member.addresses ?? []), ...shared])] };
 }
 
 /** The plan's member, with its new address if one is given. @throws WizardError `usage`, `host-failed` */

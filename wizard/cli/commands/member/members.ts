@@ -26,7 +26,7 @@ import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision } from '../recovery-review.js';
 import { withClient } from '../store-connection.js';
-import { readNewMember, readReplacement, refuseUsedAddress } from './address.js';
+import { readNewMember, readReplacement, refuseUsedAddress, withClusterAddresses } from './address.js';
 
 /** `quorate member list` */
 export async function listMembersCommand(context: Context, given: Options<'member list'>): Promise<void> {
@@ -48,7 +48,7 @@ export async function listMembersCommand(context: Context, given: Options<'membe
 export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<ExitCode> {
   const { name, address } = given;
   const plan = await readPlan(context);
-  const member = await readNewMember(context, plan, name, address);
+  const member = withClusterAddresses(plan, await readNewMember(context, plan, name, address));
   const added = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
   await printNewEndpoints(context, plan);
   return concludeAdding(context, given, member.name, added);
