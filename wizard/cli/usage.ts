@@ -3,13 +3,7 @@
 import type { CommanderError } from 'commander';
 import { commandLineOf, type NextStep, renderHint, withCaller } from '../errors/hints.js';
 import { cliInvocationName } from './invocation.js';
-import {
-  type Attempt,
-  explainArguments,
-  explainCommand,
-  explainMissingPrefix,
-  explainOption,
-} from './suggestions/explain.js';
+import { type Attempt, explainArguments, explainCommand, explainOption } from './suggestions/explain.js';
 import { findCommand, flagOf } from './suggestions/line.js';
 import { nouns } from './suggestions/synonyms.js';
 import { isAmbiguous } from './suggestions/translate.js';
@@ -58,11 +52,7 @@ export async function explainParseError(usage: Usage, { code, message }: Command
   terminal.say(`usage: ${['quorate', command.name, ...Object.keys(command.arguments ?? {}), '[options]'].join(' ')}`);
   if (option !== undefined) return printHints(usage, await explainOption(usage, command, flagOf(option)));
   const isAboutArguments = ['commander.excessArguments', 'commander.missingArgument'].includes(code);
-  const lacksPrefix = code === 'commander.optionMissingArgument' && message.includes('<prefixes...>');
-  const steps = [
-    ...(isAboutArguments ? await explainArguments(usage, command) : []),
-    ...(lacksPrefix ? await explainMissingPrefix(usage, command) : []),
-  ];
+  const steps = isAboutArguments ? await explainArguments(usage, command) : [];
   if (steps.length > 0) printHints(usage, steps);
   else terminal.hint(`quorate ${command.name} --help lists its options and examples`);
 }

@@ -17,6 +17,7 @@ import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
 import { type ServerFacts, surveyServers } from '../runtime/ssh/survey.js';
 import { waitOptions } from '../workspace/session.js';
 import { openWorkspace } from '../workspace.js';
+import { checkLocalMembers } from './local-checks.js';
 import { checkOwnCa } from './own-ca.js';
 
 async function survey(context: Context, servers: string): Promise<readonly ServerFacts[] | WizardError> {
@@ -61,7 +62,10 @@ async function preflight(context: Context, plan: Plan, release: ReleaseOptions):
   const { terminal } = context;
   const etcd = await missingLocalEtcd(plan, release);
   if (etcd !== undefined) await readLocalEtcd(etcd, waitOptions(context));
-  if (runsLocally(plan)) return;
+  if (runsLocally(plan)) {
+    await checkLocalMembers(plan, context.dir);
+    return;
+  }
   terminal.progress('running the preflight checks');
   ignoreTypeAhead();
   await (await import('../operations/deploy/hosts.js')).checkNewHosts(openWorkspace(context, plan), release);

@@ -13,6 +13,8 @@ import { warnIfNodeOutdated } from '../cli/node-release.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { applyWholePlan } from '../operations/apply/scoped/files.js';
+import { findRefusedInputs } from '../operations/edits/inputs.js';
+import { throwRefusals } from '../operations/edits/refusals.js';
 import type { Plan } from '../plan/plan.js';
 import { printNewPlan, printPlan } from '../plan/print.js';
 import { planFile } from '../workspace/layout.js';
@@ -28,6 +30,13 @@ export function planDiffers(dir: string, answers: string): WizardError {
 
 export const nothingWritten = (): WizardError =>
   new WizardError('cancelled', 'cancelled: nothing was written', { hint: `${command('init')} asks again` });
+
+/** Such as a missing file, or a name that the CA in DIR may not sign. @throws WizardError `plan-refused` */
+export async function refuseUnusableInputs(context: Context, chosen: Plan): Promise<void> {
+  const plan = await fitPlanToCa(context.dir, chosen);
+  const steps = await computePendingSteps(plan, context.dir, context.now());
+  throwRefusals(await findRefusedInputs(openWorkspace(context, plan), steps));
+}
 
 /** `--dry-run` */
 export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {

@@ -23,7 +23,8 @@ import { readAtMost } from '../util/input.js';
 import { readDirKeyType } from '../workspace/key-type.js';
 import { planFile } from '../workspace/layout.js';
 import { openWorkspace } from '../workspace.js';
-import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
+import { nothingWritten, planDiffers, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
+import { applyEditOptions, hasEditOptions } from './given-answers.js';
 import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
 import { summarizePlan } from './questions/summary.js';
 
@@ -46,14 +47,16 @@ async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
 /** Only the default plan moves to free ports. Those of an existing cluster may be in use by its own members. */
 async function choosePlan(
   { terminal, dir }: Context,
-  file: string | undefined,
+  given: Options<'init'>,
   existing: Plan | undefined,
 ): Promise<Plan> {
+  const file = given.answers;
   if (file === undefined) {
     if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
     return existing ?? withFreePorts(defaultPlan, probePort, terminal.say);
   }
-  const { plan: answered, warnings } = await readAnswersFile(file, dir);
+  const read = await readAnswersFile(file, dir);
+  const { plan: answered, warnings } = hasEditOptions(given) ? applyEditOptions(read.plan, given) : read;
   const plan = await fitPlanToCa(dir, answered);
   for (const warning of warnings) printPlanFinding(terminal, warning);
   if (existing !== undefined && !isDeepStrictEqual(plan, existing))
@@ -89,7 +92,8 @@ export async function initFromPlan(
 ): Promise<ExitCode> {
   const { terminal, passphrases } = context;
   const isNew = existing === undefined;
-  const chosen = await choosePlan(context, given.answers, existing);
+  const chosen = await choosePlan(context, given, existing);
+  if (isNew && hasEditOptions(given)) await refuseUnusableInputs(context, chosen);
   if (given.dryRun === true) return previewFolder(context, chosen);
   if (isNew) terminal.facts(summarizePlan(chosen));
   if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();

@@ -1,37 +1,140 @@
 // The answers that the arguments and options of `quorate init` give.
 
+import { quoteShellIfNeeded } from '#templates';
 import type { Options } from '../cli/catalogue/options.js';
 import type { Answers } from '../cli/prompts/question.js';
+import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import { isVersion } from '../packaging/downloads.js';
+import { editedValue, parseAssignment, splitAssignments } from '../plan/field-edits.js';
+import { type ParsedPlan, parsePlan } from '../plan/parse.js';
+import type { Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
+import { runModes } from '../plan/values.js';
+import { applyAnswerEdits, firstMistake } from './questions/answer-edits.js';
 
-function placementAnswers({ hosts = [], filesOnly, staticPods }: Options<'init'>): Answers {
-  const servers = hosts.length === 0 ? {} : { servers: hosts.join(' ') };
-  const format = staticPods ? 'static-pod' : 'systemd';
-  if (filesOnly) return { run: 'files', format, ...servers };
-  return hosts.length > 0 || staticPods ? { run: format, ...servers } : {};
+type Given = Options<'init'>;
+
+const definedAnswers = (answers: Readonly<Record<string, unknown>>): Answers =>
+  Object.fromEntries(
+    Object.entries(answers).flatMap(([id, answer]) => (answer === undefined ? [] : [[id, String(answer)]])),
+  );
+
+const assignmentsOf = ({ set = [] }: Given): readonly string[] => set.flatMap(splitAssignments);
+
+/** What `--set` gives a field of `cluster`. Some of these fields decide which questions follow. */
+const clusterField = (given: Given, ...path: readonly string[]): unknown =>
+  editedValue(assignmentsOf(given).map(parseAssignment), 'cluster', ...path);
+
+function editAnswers(given: Given): Answers {
+  const { san, dataDir, keyType } = given;
+  const { fields, accessFields } = Object.groupBy(assignmentsOf(given), (text) =>
+    parseAssignment(text).path[0] === 'access' ? 'accessFields' : 'fields',
+  );
+  return definedAnswers({
+    san: san?.join(' '),
+    dataDir,
+    keyType,
+    fields: fields?.map(quoteShellIfNeeded).join(' '),
+    accessFields: accessFields?.map(quoteShellIfNeeded).join(' '),
+  });
 }
 
-export function answersFromOptions(given: Options<'init'>): Answers {
-  const { name, engine, for: purpose, members: count, etcd, node } = given;
-  const answers = {
+const sshFlags = { user: '-l', port: '-p', key: '-i', jump: '-J', config: '-F' };
+
+/** The first login precedes the plan, so it gets `cluster.ssh` as ssh's options. */
+const sshWords = (given: Given): readonly string[] =>
+  Object.entries(sshFlags).flatMap(([field, flag]) => {
+    const value = clusterField(given, 'ssh', field);
+    return value === undefined ? [] : [flag, `"${value}"`];
+  });
+
+function placementAnswers(given: Given): Answers {
+  const { hosts = [], filesOnly = clusterField(given, 'filesOnly') === true, staticPods } = given;
+  const run = staticPods ? 'static-pod' : clusterField(given, 'run');
+  if (run === 'external')
+    throw usageError('init creates a new cluster', `for an existing one: ${command('adopt --help')}`);
+  const servers = hosts.length === 0 ? {} : { servers: [...hosts, ...sshWords(given)].join(' ') };
+  const format = run === 'static-pod' ? run : 'systemd';
+  if (filesOnly) return { run: 'files', format, ...servers };
+  if (hosts.length > 0) return { run: format, ...servers };
+  // The plan's rules report an invalid mode.
+  const mode = runModes.find((each) => each === run);
+  return definedAnswers({ run: mode ?? (given.listen && 'local') });
+}
+
+/** `--listen` may end in the port. */
+function addressAnswers({ listen, port }: Given): Answers {
+  const [, bracketed, plain, ownPort] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(listen ?? '') ?? [];
+  if (port !== undefined && ownPort !== undefined && port !== ownPort)
+    throw usageError('--listen and --port name different ports', 'omit one of them');
+  return definedAnswers({ listen: bracketed ?? plain ?? listen, port: port ?? ownPort });
+}
+
+/** @throws WizardError `usage` */
+export function answersFromOptions(given: Given): Answers {
+  const { name, engine, for: purpose, members: count, etcd, node, caCert, caKey = '' } = given;
+  const namesEtcd = (etcd ?? clusterField(given, 'etcdVersion')) !== undefined;
+  return definedAnswers({
     ...placementAnswers(given),
-    cluster: name,
-    engine: engine ?? (etcd && 'etcd'),
+    ...addressAnswers(given),
+    ...editAnswers(given),
+    ...(caCert !== undefined && { ca: 'import', caCertificate: caCert, caKey, caRoot: '' }),
+    cluster: name ?? clusterField(given, 'name'),
+    engine: engine ?? clusterField(given, 'engine') ?? (namesEtcd ? 'etcd' : undefined),
+    namespace: clusterField(given, 'kubernetes', 'namespace'),
+    image: clusterField(given, 'image'),
     purpose,
     count,
     etcd,
     node,
+  });
+}
+
+export const hasEditOptions = (given: Given): boolean => Object.keys(editAnswers(given)).length > 0;
+
+/** Applies `--set` and its short forms to a complete plan. @throws WizardError `usage` */
+export function applyEditOptions(plan: Plan, given: Given): ParsedPlan {
+  const edited = applyAnswerEdits(plan, { ...editAnswers(given), run: plan.cluster.run });
+  try {
+    return parsePlan(edited, 'the options');
+  } catch (error) {
+    if (!(error instanceof WizardError)) throw error;
+    const { what, hint } = firstMistake(error);
+    throw usageError(what, hint);
+  }
+}
+
+/** Refuses options that would otherwise be ignored. */
+function refuseIneffective(given: Given): void {
+  const { set, san, dataDir, keyType, ...others } = given;
+  const { listen, port, caCert, caKey } = given;
+  // An unset variable in a script must not select the default.
+  const values = {
+    '--san': san?.join(''),
+    '--data-dir': dataDir,
+    '--key-type': keyType,
+    '--listen': listen,
+    '--port': port,
+    '--ca-cert': caCert,
   };
-  return Object.fromEntries(
-    Object.entries(answers).flatMap(([id, answer]) => (answer === undefined ? [] : [[id, answer]])),
-  );
+  for (const [flag, value] of Object.entries(values))
+    if (value === '') throw usageError(`${flag} is empty`, 'give it a value, or omit it');
+  if (caKey !== undefined && caCert === undefined)
+    throw usageError('--ca-key needs --ca-cert', "add the CA's certificate: --ca-cert FILE");
+  if (given.answers !== undefined && Object.keys(answersFromOptions(others)).length > 0)
+    throw usageError('--answers excludes hosts and other answers', 'put them in the file, or use --set');
+  if (listen !== undefined && placementAnswers(given).run !== 'local')
+    throw usageError(
+      '--listen is for members on this machine',
+      "members on servers listen at their host's address; for all addresses: --set 'members[*].listen=0.0.0.0'",
+    );
 }
 
 /** @param asks whether the wizard can ask for what is missing @throws WizardError `usage` */
 export function refuseMixtures(given: Options<'init'>, asks: boolean): void {
+  refuseIneffective(given);
   const { hosts = [], filesOnly, staticPods, members, engine, etcd, node } = given;
   if (etcd !== undefined && engine === 'included') throw usageError('--etcd needs --engine etcd');
   const hasEtcdFile = etcd !== undefined && !isVersion(etcd);

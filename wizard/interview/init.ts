@@ -5,6 +5,7 @@ import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import type { Plan } from '../plan/plan.js';
+import { describeOrphans, findOrphans } from '../runtime/local/orphans.js';
 import { answersFromOptions, refuseMixtures } from './given-answers.js';
 
 /** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
@@ -17,19 +18,25 @@ function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: bo
   );
 }
 
+async function warnOfOrphans({ terminal, dir }: Context): Promise<void> {
+  const orphans = await findOrphans(dir);
+  if (orphans.length === 0) return;
+  terminal.warn(`${dir} was deleted, but its cluster still runs and holds its ports: ${describeOrphans(orphans)}`);
+  terminal.hint(`to stop only these: kill ${orphans.map(({ identity }) => identity.pid).join(' ')}`);
+}
+
 /** `quorate init`, and `quorate` alone. */
 export async function initCommand(context: Context, given: Options<'init'>): Promise<ExitCode> {
   const { interactive } = context.terminal;
   const { answers: file, yes = false, dryRun = false } = given;
-  const hasAnswers = Object.keys(answersFromOptions(given)).length > 0;
-  if (hasAnswers && file !== undefined)
-    throw usageError('--answers excludes hosts and other answers', 'put them in the file');
+  const hasAnswers = file === undefined && Object.keys(answersFromOptions(given)).length > 0;
   const asks = interactive && !yes;
   refuseMixtures(given, asks);
   const existing = await findPlan(context);
   const writesNewFiles = given.filesOnly === true && existing === undefined;
   if (!interactive && !yes && !dryRun && !writesNewFiles && file === undefined)
     throw unattended(context, existing, hasAnswers);
+  if (existing === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
   if (existing === undefined && (hasAnswers || isGuided))
     return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);

@@ -10,10 +10,12 @@ import { withRootClient } from '../client/client.js';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
+import { isBackgroundPortalAlive } from '../operations/portal/background.js';
+import { startPortal } from '../operations/portal/start.js';
 import { firstExpiryDay, scheduleRenewal } from '../operations/timer/renewal.js';
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../operations/timer/timer.js';
 import type { ReleaseOptions } from '../packaging/release.js';
-import { hasHostUpkeep, type Plan, serviceName } from '../plan/plan.js';
+import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { openWorkspace } from '../workspace.js';
@@ -28,9 +30,12 @@ export function printInstallInstructions({ terminal, dir }: Context, plan: Plan,
 
 const suggestInvitation = ({ terminal }: Context): void => terminal.next('invite a colleague', command('invite NAME'));
 
-export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
+/** @param portal to start with the members */
+export async function startOnThisMachine(context: Context, plan: Plan, portal?: PortalSettings): Promise<void> {
   const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
-  const started = await startLocalCluster(openWorkspace(context, plan));
+  const workspace = openWorkspace(context, plan);
+  const started = await startLocalCluster(workspace);
+  if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
   await printConnectionSettings(context, plan);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);

@@ -5,18 +5,16 @@ import type { Context } from '../cli/command.js';
 import { runsLocally } from '../cli/prompts/offers.js';
 import { installEtcdTools } from '../engine/etcd-tools.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
-import { applicationOf } from '../plan/applications.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
-import { parseServerList } from '../plan/server-list.js';
-import { probePort, withFreePorts } from '../runtime/ports.js';
-import { isOwnHost } from '../runtime/ssh/this-machine.js';
+import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { waitOptions } from '../workspace/session.js';
 import { missingLocalEtcd } from './checks.js';
 import { issueGatewayCertificate } from './connection-settings.js';
 import { interviewForSetup, type Setup } from './conversation.js';
-import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
-import { answersFromOptions } from './given-answers.js';
+import { nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
+import { requireSamePlan } from './existing-plan.js';
 import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
+import { checkPortalPort } from './local-checks.js';
 import { importChosenCa } from './own-ca.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
@@ -33,14 +31,20 @@ async function decide(context: Context, given: Options<'init'>, asks: boolean): 
   }
 }
 
+/** Another process may have taken a port since the interview. @throws WizardError `port-in-use` */
+async function settlePorts({ terminal }: Context, { plan, hasChosenPorts }: Setup): Promise<Plan> {
+  await checkPortalPort(plan);
+  if (!hasChosenPorts) return withFreePorts(plan, probePort, terminal.say);
+  await checkPorts(plan.members);
+  return plan;
+}
+
 export async function setUpNewCluster(context: Context, given: Options<'init'>, asks: boolean): Promise<ExitCode> {
   const setup = await decide(context, given, asks);
   if (typeof setup === 'number') return setup;
   const { passwords, release, starts } = setup;
-  // Another process may have taken a port meanwhile.
-  const chosen = runsLocally(setup.plan)
-    ? await withFreePorts(setup.plan, probePort, context.terminal.say)
-    : setup.plan;
+  const chosen = runsLocally(setup.plan) ? await settlePorts(context, setup) : setup.plan;
+  await refuseUnusableInputs(context, chosen);
   if (given.dryRun === true) return previewFolder(context, chosen);
   const etcd = await missingLocalEtcd(chosen, release);
   if (etcd !== undefined)
@@ -49,32 +53,9 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
   await issueGatewayCertificate(context, plan);
   if (!starts) printInstallInstructions(context, plan, release);
-  else if (runsLocally(plan)) await startOnThisMachine(context, plan);
+  else if (runsLocally(plan)) await startOnThisMachine(context, plan, setup.startsPortal ? plan.portal : undefined);
   else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks);
   return exitCodes.done;
-}
-
-function matchesOptions(plan: Plan, given: Options<'init'>): boolean {
-  const { servers, ...answers } = answersFromOptions(given);
-  const planned = {
-    run: isFilesOnly(plan) ? 'files' : plan.cluster.run,
-    format: plan.cluster.run,
-    count: String(plan.members.length),
-    cluster: plan.cluster.name,
-    engine: plan.cluster.engine,
-    purpose: applicationOf(plan) ?? 'app',
-  };
-  if (Object.entries(planned).some(([id, value]) => (answers[id] ?? value) !== value)) return false;
-  if (servers === undefined) return runsLocally(plan);
-  const typed = parseServerList(String(servers)).servers;
-  return (
-    typed.length === plan.members.length &&
-    typed.every(({ destination, name }) =>
-      plan.members
-        .filter((member) => name === undefined || member.name === name)
-        .some(({ host, ssh = host, local }) => ssh === destination || (local && isOwnHost(destination))),
-    )
-  );
 }
 
 /** The same command again continues an interrupted set-up. */
@@ -84,12 +65,13 @@ export async function resumeSetup(
   plan: Plan,
   asks: boolean,
 ): Promise<ExitCode> {
-  if (!matchesOptions(plan, given)) throw planDiffers(context.dir, 'these arguments');
+  await requireSamePlan(context, given, plan);
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();
   await writeFolder(context, plan, { isNew: false, asks });
-  if (isFilesOnly(plan)) printInstallInstructions(context, plan);
-  else if (runsLocally(plan)) await startOnThisMachine(context, plan);
+  if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') printInstallInstructions(context, plan);
+  else if (runsLocally(plan))
+    await startOnThisMachine(context, plan, given.listen === undefined ? undefined : plan.portal);
   else
     return installOnServers(
       context,

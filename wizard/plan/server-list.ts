@@ -26,10 +26,10 @@ export interface ServerList {
 }
 
 const maxServers = 7;
-const example = 'for example: ubuntu@10.0.0.1 ubuntu@10.0.0.2 db3';
+export const serverListExample = 'for example: ubuntu@10.0.0.1 ubuntu@10.0.0.2 db3';
 
 /** The plan's paths are relative to DIR, and typed ones to the current folder. */
-const typedPath = (path: string): string => (path.startsWith('~/') ? path : resolve(path));
+export const typedPath = (path: string): string => (path.startsWith('~/') ? path : resolve(path));
 
 const sshOptions = new Map<string, (value: string) => ServerList['ssh']>([
   ['-i', (key) => ({ key: typedPath(key) })],
@@ -39,7 +39,7 @@ const sshOptions = new Map<string, (value: string) => ServerList['ssh']>([
   ['-p', (port) => ({ port: Number(port) })],
 ]);
 
-function refuse(what: string, hint = example): never {
+function refuse(what: string, hint = serverListExample): never {
   throw new WizardError('answer-refused', what, { hint });
 }
 

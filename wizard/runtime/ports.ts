@@ -67,6 +67,13 @@ export async function probeMemberPorts(
 const attemptsMax = 20;
 const stride = 10;
 
+/** The usual port, or the next one that is free. */
+export async function findFreePort(host: string, usual: number, probe: PortProbe): Promise<number> {
+  for (let port = usual; port < usual + attemptsMax; port += 1)
+    if ((await probe(host, port)) === undefined) return port;
+  return usual;
+}
+
 /** The usual ports of the n-th local member, or the next pair that is free and not `taken`. */
 export async function findFreePorts(
   index: number,

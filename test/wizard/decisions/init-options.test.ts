@@ -1,6 +1,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join, resolve } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { createAuthority, dayMs } from '#pki';
 import { setupCommands } from '../../../wizard/cli/catalogue/init.js';
@@ -14,6 +16,7 @@ import { summarizePlan } from '../../../wizard/interview/questions/summary.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.js';
 import { samplePlan } from '../../support/plans.js';
+import { freePort } from '../../support/ports.js';
 import { runHere } from '../../support/quorate.js';
 import { environmentWith } from '../interview/environment.js';
 import { createContext, createPlan, readPlan, run, writePlan } from './fixtures.js';
@@ -125,9 +128,17 @@ const resumesSameSetup: Check = async (t, dir) => {
   await run(t, dir, `init ${filesOnly}`);
   const [plan, keys] = [readPlan(dir), keysBelow(dir)];
   t.regex((await run(t, dir, `init ${filesOnly} --yes`)).stderr, /is up to date/);
-  const otherOptions = ['--name shop', '--engine etcd', '--for coredns', '--static-pods'].map(
-    (option) => `${host} ${option}`,
-  );
+  const otherOptions = [
+    '--name shop',
+    '--engine etcd',
+    '--for coredns',
+    '--static-pods',
+    '--san lb',
+    '--port 3379',
+    '--days 365',
+    '--key-type ed25519',
+    '--set log-level=warn',
+  ].map((option) => `${host} ${option}`);
   for (const line of [...otherOptions, '127.0.0.12', `other=${host}`, `${host} 127.0.0.12`]) {
     const { stderr } = await runHere(['init', ...line.split(' '), '--files-only', '--yes', '--dir', dir]);
     t.regex(stderr, /already exists and differs/, line);
@@ -163,6 +174,70 @@ const summarizesTolerance: Check = async (t) => {
       summarizePlan(samplePlan('etcd', 'systemd', count))[0]?.[1],
       `demo: etcd, ${count} members with systemd; tolerates ${tolerated}`,
     );
+};
+
+const resumesWithEdits: Check = async (t, dir) => {
+  const line = `init ${filesOnly} --yes --san lb --port 3379 --data-dir /srv/a --days 90 --quota-backend-bytes 1G`;
+  await run(t, dir, line);
+  t.regex((await run(t, dir, line)).stderr, /is up to date/);
+  const served = new X509Certificate(readFileSync(join(dir, 'members/m1/etc/quorate/server.crt')));
+  t.is(served.checkHost('lb'), 'lb');
+  t.is(Math.round((+served.validToDate - +served.validFromDate) / dayMs), 90);
+};
+
+const editsAnswersFile: Check = async (t, dir) => {
+  const folder = temporaryFolder(t);
+  writePlan(folder, samplePlan('etcd', 'systemd', 1));
+  const { stdout } = await run(t, dir, 'init --dry-run --set cluster.name=b --answers', join(folder, 'quorate.yaml'));
+  t.like(parsePlanText(stdout, 'stdout').plan, { cluster: { name: 'b', engine: 'etcd' } });
+};
+
+const importsCa: Check = async (t, dir) => {
+  const folder = temporaryFolder(t);
+  for (const commonName of ['a', 'b'])
+    await (
+      await createAuthority({
+        folder: join(folder, commonName),
+        commonName,
+        keyType: 'ecdsa-p256',
+        days: 400,
+        now: new Date(),
+      })
+    ).close();
+  const init = (certificate: string, key: string) =>
+    runHere(
+      `init ${filesOnly} --yes --ca-cert ${folder}/${certificate}/ca.crt --ca-key ${folder}/${key}/ca.key --dir ${dir}`.split(
+        ' ',
+      ),
+    );
+  t.is((await init('a', 'b')).code, 1);
+  t.deepEqual(filesBelow(dir), []);
+  t.is((await init('a', 'a')).code, 0);
+  const issued = new X509Certificate(readFileSync(join(dir, 'users/app/app.crt')));
+  t.true(issued.verify(new X509Certificate(readFileSync(join(folder, 'a/ca.crt'))).publicKey));
+  t.regex((await init('a', 'a')).stderr, /is up to date/);
+  t.regex((await init('b', 'b')).stderr, /already exists and differs/);
+};
+
+const refusesUsedPort: Check = async (t, dir) => {
+  const port = await freePort();
+  const server = createServer().listen(port, '127.0.0.1');
+  t.teardown(() => server.close());
+  await once(server, 'listening');
+  for (const option of [`--port=${port}`, `--set=members[0].clientPort=${port}`]) {
+    const { code, stderr } = await runHere(['init', option, '--dry-run', '--dir', dir]);
+    t.not(code, 0);
+    t.regex(stderr, new RegExp(`port ${port} is in use`));
+  }
+};
+
+const refusesUnusableDataFolder: Check = async (t, dir) => {
+  const folder = temporaryFolder(t);
+  mkdirSync(join(folder, 'm2/member'), { recursive: true });
+  writeFileSync(join(folder, 'file'), '');
+  const init = (data: string) => runHere(['init', '--dry-run', '--data-dir', data, '--dir', dir]);
+  t.regex((await init(folder)).stderr, /m2 is not empty/);
+  t.regex((await init(join(folder, 'file'))).stderr, /you can't write to/);
 };
 
 const defaults = {
@@ -262,7 +337,99 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     rejects('--node 24.1.0 --dry-run', /--node has no effect/),
     rejects(`${filesOnly} --node 24.1.0`, /installs no programs/),
   ],
+  '--listen': [
+    installs(
+      { listen: '10.0.0.5:4000' },
+      {
+        members: [
+          { host: '10.0.0.5', clientPort: 4000 },
+          { host: '10.0.0.5', clientPort: 4002 },
+        ],
+        portal: { host: '10.0.0.5', listen: '10.0.0.5', port: 8443 },
+      },
+    ),
+    installs(
+      { listen: 'pc.test', port: '8443', members: '1' },
+      { portal: { host: 'pc.test', listen: undefined, port: 8445 } },
+    ),
+    plans('--listen localhost', { members: [{ host: 'localhost' }], portal: undefined }),
+    rejects('--listen 192.0.2.1 --yes', /not an address of this machine/),
+    rejects('--listen localhost:4000 --port 5000', /different ports/),
+    rejects(`${filesOnly} --listen 0.0.0.0`, /is for members on this machine/),
+  ],
+  '--port': [
+    plans(`${threeHosts} --files-only --port 3379`, {
+      members: [{ clientPort: 3379 }, { clientPort: 3379, peerPort: 3380 }],
+    }),
+    rejects('--port 70000 --yes', /must be a whole number/),
+    ['does not exchange a chosen port that is in use', refusesUsedPort],
+  ],
+  '--data-dir': [
+    plans(`${filesOnly} --data-dir /srv/etcd/`, { cluster: { dataDir: '/srv/etcd' } }),
+    installs({ dataDir: 'data' }, { cluster: { dataDir: resolve('data') } }),
+    rejects(`${filesOnly} --data-dir /var/lib`, /cluster.dataDir: .* system folder/),
+    rejects(`${filesOnly} --data-dir=`, /--data-dir is empty/),
+    ['refuses a local folder that is in use or not writable', refusesUnusableDataFolder],
+  ],
+  '--san': [
+    plans(`${threeHosts} --files-only --san a,b --san ::2`, {
+      members: Array(3).fill({ addresses: ['a', 'b', '::2'] }),
+    }),
+    rejects(`${filesOnly} --san https://lb`, /is a URL/),
+  ],
+  '--key-type': [
+    plans('--key-type rsa-3072', { pki: { keyType: 'rsa-3072' } }),
+    rejects(`${filesOnly} --key-type rsa2048`, /did you mean rsa-2048/),
+  ],
+  '--ca-cert': [
+    ['imports that CA, and accepts no other later', importsCa],
+    rejects(`${filesOnly} --ca-cert missing.crt`, /does not exist/),
+  ],
+  '--ca-key': [rejects(`${filesOnly} --ca-key ca.key`, /needs --ca-cert/)],
+  '--set': [
+    plans(`--set cluster.settings.quota-backend-bytes=8G,cluster.engine=etcd ${filesOnly}`, {
+      cluster: { engine: 'etcd', settings: { 'quota-backend-bytes': 8e9 } },
+      upkeep: undefined,
+    }),
+    plans(`--enable-pprof ${filesOnly} --heartbeat-interval 150 --log-level=warn --memory-max 4G`, {
+      cluster: {
+        settings: { 'enable-pprof': true, 'heartbeat-interval': 150, 'log-level': 'warn' },
+        systemd: { Service: { MemoryMax: '4G' } },
+      },
+    }),
+    plans(`--hosts ${host} --no-ssh --days 90d`, {
+      pki: { certDays: 90, longLived: undefined },
+      access: { users: [{ longLived: undefined }] },
+    }),
+    plans(`${filesOnly} --days 90 --set pki.longLived=true access.users.app.keyType=ed25519`, {
+      access: { users: [{ longLived: true, keyType: 'ed25519' }] },
+    }),
+    plans(
+      '--set cluster.run=statefulset cluster.name=a cluster.kubernetes.namespace=b cluster.etcdVersion=3.6.1',
+      { cluster: { engine: 'etcd', image: undefined }, members: [{ host: 'a-0.a.b.svc' }] },
+      3,
+    ),
+    installs(
+      { hosts: ['db1'], set: ['cluster.ssh.key=my key', `Environment="A=it's b"`] },
+      { cluster: { ssh: { key: resolve('my key') }, systemd: { Service: { Environment: `"A=it's b"` } } } },
+    ),
+    writes(
+      `${filesOnly} --set cluster.pod.labels.a=b`,
+      [],
+      [/Changed\W+cluster.pod.labels.a=b/, /cluster.pod: has no effect/],
+    ),
+    rejects(`${filesOnly} --set pki.certdays=9`, /did you mean pki.certDays\?/),
+    rejects(`${filesOnly} --set pki.certDays=soon`, /pki.certDays: must be a number/),
+    rejects(`${filesOnly} --set cluster.settings.log-levl=warn`, /did you mean log-level/),
+    rejects(`${filesOnly} --name a --set cluster.name=b`, /contradicts/),
+    rejects(`${filesOnly} --set cluster.run=local upkeep=null`, /contradicts/),
+    rejects(`${filesOnly} --client-cert-auth=false`, /Quorate manages this setting/),
+    rejects(`${filesOnly} --set portal.host=a portal.certificate=a.crt portal.key=a.key`, /a\.crt/, 1),
+    rejects(`prod --hosts ${filesOnly}`, /unknown option '--hosts'/),
+    ['issues what the edits ask for, and resumes with the same ones', resumesWithEdits],
+  ],
   '--answers': [
+    ['applies --set to that plan', editsAnswersFile],
     ['writes that plan, and never replaces it', usesAnswersFile],
     rejects('--answers plan.yaml --name shop', /--answers excludes/),
     rejects('--answers missing.yaml', /the answers can't be read/, 1),
@@ -284,6 +451,14 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   '--no-color': [plans('--no-color', defaults)],
   '--plain': [plans('--plain', defaults)],
 };
+
+test('the help of init has fewer than 60 lines, and its examples of --set are valid', async (t) => {
+  const { stdout } = await runHere(['init', '--help']);
+  t.true(stdout.split('\n').length < 60);
+  const examples = stdout.match(/\S+\.\S+=\w+/g) ?? [];
+  t.true(examples.length > 5);
+  for (const example of examples) await run(t, temporaryFolder(t), 'init --dry-run --set', example);
+});
 
 test('every argument and option of init has a row', (t) => {
   const { arguments: operands, options } = setupCommands.init;

@@ -76,6 +76,21 @@ test('going back skips questions whose answers were assumed', async (t) => {
   t.deepEqual(asked, ['run', 'count', 'run', 'count']);
 });
 
+test('a changed answer edits the plan, stays after going back, and can be withdrawn', async (t) => {
+  const typed: (Answer | typeof backAnswer)[] = ['limits.memory=4Gi', backAnswer, '-'];
+  const prompter: Prompter = { ask: async ({ id, default: proposal }) => (id === 'pod' && typed.shift()) || proposal };
+  const checked: unknown[] = [];
+  const environment = environmentWith({ preflight: async ({ cluster }) => void checked.push(cluster.pod) });
+  const interview = new Interview(prompter, environment, { run: 'static-pod', servers: 'db1' });
+  const limited = { resources: { limits: { memory: '4Gi' } } };
+  for (const expected of [limited, limited, undefined]) {
+    const question = (await interview.finish()).answered.find(({ id }) => id === 'pod');
+    if (question !== undefined) await interview.ask(question);
+    t.deepEqual(planFromAnswers((await interview.finish()).answers).plan.cluster.pod, expected);
+    t.deepEqual(checked.at(-1), expected);
+  }
+});
+
 test('ports in use are replaced with free ones, and the change is reported', async (t) => {
   const said: string[] = [];
   const used: PortProbe = async (host, port) =>
@@ -168,6 +183,11 @@ const wrongAnswers: readonly (readonly [
   ['member2', 'm2 127.0.0.1', /port 2379 on 127\.0\.0\.1 is used twice: client port of m2/],
   ['member2', 'm2 10.0.0.2', /can't reach the loopback address 127\.0\.0\.1/],
   ['member2 b', 'm2 10.0.0.1:1,2', /is also the host of m1/, { run: 'systemd', servers: 'a b c' }],
+  ['member1', 'm1 127.0.0.1', /other machines can't reach/, { listen: '10.0.0.1' }],
+  ['settings', 'log-level', /is not NAME=VALUE/],
+  ['settings', 'log-level="warn', /lacks a closing quote/],
+  ['unit', 'MemoryMax=much', /Service.MemoryMax: /, { run: 'systemd', servers: 'a' }],
+  ['servers', 'a/b', /is not an address or DNS name/, { run: 'files', servers: 'a' }],
   ['user1Name', '', /may not be empty/],
   ['user1Name', '../x', /is not a valid user name/],
   ['user1Name', 'm2', /m2 is also the name of a member/],

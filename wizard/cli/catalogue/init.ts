@@ -5,30 +5,40 @@ export const setupCommands = {
     isDefault: true,
     summary: 'set up a cluster on this machine or on servers, or manage it from a menu',
     arguments: {
-      '[hosts...]':
-        'servers to install it on, as for ssh: [USER@]HOST, after NAME= to name its member; localhost installs a service here',
+      '[hosts...]': 'servers to install it on over SSH: [NAME=][USER@]HOST; localhost installs a service here',
     },
     options: {
-      '--files-only': 'only write certificates, systemd units and a README for these hosts; logs in to none',
-      '--static-pods': 'static pod manifests for these hosts, instead of systemd units',
-      '--members <count>': 'the number of members on this machine: 1, 3, 5 or 7; by default 3',
+      '--files-only': "only write the hosts' certificates and systemd units",
+      '--static-pods': 'static pod manifests instead of systemd units',
+      '--members <count>': 'members on this machine: 1, 3 (default), 5 or 7',
+      '--listen <address>':
+        'let other machines reach the members on this one, and a portal for invitations, at this address',
       '--name <name>': 'name of the cluster; by default demo',
       '--engine <engine>': 'included, which is the default, or etcd',
       '--for <application>':
         'create the user and role for app, which is the default, kubernetes, patroni, coredns or traefik',
-      '--etcd <file>':
-        'the etcd for the servers, or for this machine if it has none: a version to download, an official archive, or the binary',
-      '--node <file>': 'the Node.js for the servers: an official archive, or a version to download',
-      '--answers <file>': 'take the answers from a plan file; - reads it from stdin',
+      '--port <port>': 'client port, by default 2379; peers use the next one',
+      '--data-dir <folder>': 'where the members keep their data',
+      '--san <names...>': "more DNS names or IPs for the members' certificates",
+      '--key-type <type>': 'ecdsa-p384 (default), ecdsa-p256, ed25519, rsa-2048, …',
+      '--ca-cert <file>': 'your own CA, with its chain: PEM or PKCS#12',
+      '--ca-key <file>': 'the key of that CA, for PEM',
+      '--set <path=value...>':
+        'any field of the plan, as in Helm; repeatable. Such as cluster.settings.quota-backend-bytes=8G (any flag), cluster.systemd.Service.MemoryMax=4G (any directive), cluster.pod.resources.limits.memory=4Gi, pki.certDays=90, pki.caDays=1825, members[0].name=a, upkeep.backups.keep=30, cluster.run=statefulset',
+      '--etcd <file>': 'the etcd to install: a version, archive or binary',
+      '--node <file>': 'the Node.js for the servers: a version or archive',
+      '--answers <file>': 'take the answers from a plan file; - reads stdin',
       ...yesOption,
       '--dry-run': 'only check the servers, if any, and show the plan',
     },
     examples: {
       quorate: 'asks questions; the defaults create a three-member cluster on this machine',
       'quorate init --yes --dir demo': 'the same without questions, in ./demo',
+      'quorate init --listen 192.168.1.20 --yes': 'a cluster on this machine, to which you can invite colleagues',
       'quorate init ubuntu@db1 ubuntu@db2 ubuntu@db3 --for patroni --yes':
         'installs a cluster for Patroni on three servers',
-      'quorate init 10.0.0.1 10.0.0.2 10.0.0.3 --files-only': 'writes systemd units and certificates for you to copy',
+      'quorate init 10.0.0.1 10.0.0.2 10.0.0.3 --files-only --set pki.certDays=90':
+        'writes systemd units and 90-day certificates for you to copy',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
     changesCluster: ({ dryRun }) => dryRun !== true,

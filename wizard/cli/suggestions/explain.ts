@@ -8,19 +8,16 @@ import { adviceTable } from './advice.js';
 import {
   findCommand,
   firstWords,
-  flagOf,
   flagsOf,
   isOption,
   type Line,
   optionValue,
-  optionValues,
   ownFlagsOf,
   startsWith,
   subcommandsOf,
 } from './line.js';
-import { wishSwitches } from './setup-wishes.js';
 import { readCluster, step, withFlag } from './situation.js';
-import { formatOptions, nouns } from './synonyms.js';
+import { nouns } from './synonyms.js';
 import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
 
 /** A command line after the translation of synonyms, and where it was typed. */
@@ -41,33 +38,14 @@ function findMistyped(typed: string, valid: readonly string[]): string | undefin
   return negation.test(typed) === negation.test(meant) ? meant : undefined;
 }
 
-/** Options of other tools for what Quorate takes as an argument. */
-const argumentFlags = /^(?:-o|--(?:name|user|member|serial|file|from|out|output|rev|revision))$/;
-
 /** Any other option is assumed to take a value. */
-const switches = [
-  '--prefix',
-  '--from-key',
-  '--follow',
-  '-f',
-  '--force',
-  '--yes',
-  '-y',
-  '--json',
-  '--dry-run',
-  '--files-only',
-  '--static-pods',
-];
-
-/** Other tools also accept a value after some of these switches. No host looks like such a value. */
-const isSwitchBefore = (flag: string, word: string): boolean =>
-  switches.includes(flag) || (wishSwitches.includes(flag) && !/^(:?\d+|true|false|https?:.*)$/.test(word));
+const switches = ['--force', '--yes', '-y', '--json', '--dry-run'];
 
 const argumentsOf = ({ words, rest }: Line): readonly string[] => [
   ...words,
   ...rest.filter((arg, at) => {
     const before = rest[at - 1] ?? '';
-    return !isOption(arg) && (!isOption(before) || before.includes('=') || isSwitchBefore(before, arg));
+    return !isOption(arg) && (!isOption(before) || before.includes('=') || switches.includes(before));
   }),
 ];
 
@@ -96,9 +74,6 @@ async function advise({ line, dir, interactive }: Attempt, keys: readonly string
     dir,
     operands: argumentsOf(line).slice(name.split(' ').length),
     apply: interactive ? 'apply' : 'apply --live --yes',
-    flags: [...new Set(line.rest.filter(isOption).map(flagOf))],
-    values: (flag) => optionValues(line, flag),
-    has: (...flags) => line.rest.some((arg) => flags.includes(flagOf(arg))),
     value: (...flags) => flags.flatMap((flag) => optionValue(line, flag) ?? [])[0],
   });
   return steps.map((each) => withConnection(each, line));
@@ -163,16 +138,10 @@ export async function explainOption(
 ): Promise<readonly NextStep[]> {
   const { name } = command;
   const flag = withTwoDashes(typed);
-  const advice = await advise(attempt, [`${name} ${flag}`, `${name.split(' ')[0]} ${flag}`, flag], name);
+  const advice = await advise(attempt, [`${name} ${flag}`, `${name.split(' ')[0]} ${flag}`], name);
   if (advice.length > 0) return advice;
   const flags = flagsOf(command);
   if (flags.has(flag)) return [{ text: `${flag} takes no value` }];
-  if (formatOptions.includes(flag) && flags.has('--json') && optionValue(attempt.line, typed) === 'yaml')
-    return [{ text: 'the output is text, or JSON with --json' }];
-  const hasArguments = command.kind !== 'passed' && command.arguments !== undefined;
-  const lacksArguments = hasArguments && argumentsOf(attempt.line).join(' ') === name && name !== 'init';
-  if (lacksArguments && argumentFlags.test(flag))
-    return [{ text: `omit ${typed}: the usage shows what to give as arguments` }];
   // Without the dashes, which would make all short names similar.
   const names = [...flags.keys()].filter((each) => each.startsWith('--')).map((each) => each.slice(2));
   const meant = findMistyped(flag.replace(/^-+/, ''), names);
@@ -183,10 +152,6 @@ export async function explainOption(
 
 export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
   advise(attempt, [`${name} …`], name);
-
-/** For `--read` or the like without a value, as in `--prefix /a/ --read`. */
-export const explainMissingPrefix = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
-  advise(attempt, [`${name} --prefix`], name);
 
 /** For a command that exists, but does not apply to these members. */
 export const adviseInstead = (

@@ -87,10 +87,3 @@ export function optionValue({ rest }: Line, flag: string): string | undefined {
   const value = rest[at] === flag ? rest[at + 1] : rest[at]?.slice(flag.length + 1);
   return value === undefined || isOption(value) ? undefined : value;
 }
-
-export const optionValues = ({ words, rest }: Line, flag: string): string[] =>
-  rest.flatMap((arg, at) =>
-    flagOf(arg) === flag
-      ? (optionValue({ words, rest: rest.slice(at, arg === flag ? at + 2 : at + 1) }, flag) ?? [])
-      : [],
-  );

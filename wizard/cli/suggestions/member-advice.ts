@@ -3,10 +3,11 @@
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates/shell';
 import type { NextStep } from '../../errors/hints.js';
+import { urlHost } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { manifestFolder, planFile, runFolder } from '../../workspace/layout.js';
+import { manifestFolder, planFile } from '../../workspace/layout.js';
 import { type Advice, editPlanStep, type Situation, step } from './situation.js';
 
 /** @param advise is called only for a cluster whose members' files Quorate writes */
@@ -105,32 +106,11 @@ export const upgrade = forOwnMembers((situation, plan) => {
     : [step('install the new Quorate on this machine, then run', situation.apply)];
 });
 
-export const followLogs = forOwnMembers((situation, plan) => {
-  const { run, name } = plan.cluster;
-  const [member] = namedMembers(situation, plan);
-  if (run === 'local') {
-    const folder = quoteShellIfNeeded(join(situation.dir, runFolder));
-    return [{ text: `to follow the log: tail -f ${folder}/${member ?? '*'}.log` }];
-  }
-  if (run === 'statefulset')
-    return [{ text: `to follow the log: ${kubectlCommand(plan)} logs -f ${member ?? `statefulset/${name}`}` }];
-  const line = run === 'systemd' ? `journalctl -fu ${commonLayout(plan).service}` : 'crictl logs -f CONTAINER';
-  return [{ text: `on the member's host: sudo ${line}` }];
-});
-
 export const addMember = forOwnMembers(({ cluster, operands, value }, { members }) => {
-  const name = operands[0] ?? value('--name') ?? 'NAME';
+  const name = operands[0] ?? 'NAME';
   const peer = URL.parse(value('--peer-urls') ?? '');
   const freePort = Math.max(...members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort])) + 1;
-  const proposed = cluster.mode === 'local' ? `127.0.0.1:${freePort}` : (value('--host', '--address') ?? 'HOST');
+  const proposed = cluster.mode === 'local' ? `${urlHost(members[0]?.host ?? '')}:${freePort}` : 'HOST';
   const address = peer?.port ? `${peer.hostname}:${Number(peer.port) - 1},${peer.port}` : proposed;
   return [step('a new member needs a name and an address', 'member add', name, address)];
-});
-
-/** Adding or removing, whichever leads to the wanted number. */
-export const scale = forOwnMembers((situation, { members }) => {
-  const wanted = Number(situation.value('--replicas', '--members', '--nodes') ?? situation.operands.at(-1));
-  if (wanted === members.length) return [step(`the plan already has ${wanted} members`, 'member list')];
-  if (wanted < members.length) return [step('remove one member at a time', 'member remove NAME')];
-  return addMember({ ...situation, operands: [] });
 });

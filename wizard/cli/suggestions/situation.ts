@@ -26,12 +26,6 @@ export interface Situation {
   readonly operands: readonly string[];
   /** The command that puts an edit of the plan into effect. */
   readonly apply: string;
-  /** The options that were typed, without their values. */
-  readonly flags: readonly string[];
-  /** All values of an option. */
-  values(flag: string): readonly string[];
-  /** Whether any of these options was typed. */
-  has(...flags: readonly string[]): boolean;
   /** The value of the first of these options that has one. */
   value(...flags: readonly string[]): string | undefined;
 }

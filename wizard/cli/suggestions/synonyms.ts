@@ -38,9 +38,10 @@ export const phrases = bySynonym({
   'up --detach': 'start',
   status:
     'health, ps, info, cluster-info, cluster $, cluster show, endpoint $, endpoint health, endpoint status, ' +
-    'member status $, member health $',
-  plan: 'diff',
-  doctor: 'diagnose',
+    'member status $, member health $, auth status, alarm list',
+  plan: 'diff, preview',
+  'plan --offline': 'validate, config validate',
+  doctor: 'diagnose, check $',
   logs: 'log, member logs',
   compact: 'compaction',
   defrag: 'defragment',
@@ -54,6 +55,7 @@ export const phrases = bySynonym({
   'device list': 'devices $',
   'cert list':
     'certs $, certificates $, cert show $, cert status $, cert expiry $, cert expiration $, cert check-expiration',
+  'cert ca-import': 'ca import',
   'cert crl': 'crl $',
   'cert show ca': 'ca show $, ca fingerprint $',
   'cert revoke': 'ca revoke',
@@ -62,7 +64,7 @@ export const phrases = bySynonym({
   'snapshot restore': 'restore',
   'snapshot list': 'snapshots $, backups $, snapshot show $',
   destroy: 'cluster remove',
-  create: 'cluster add',
+  init: 'setup $, cluster add $',
   '': 'cluster',
 });
 
@@ -92,6 +94,14 @@ export const options = bySynonym({
   '--lines': 'logs --tail, logs -n',
   '--members': '--nodes, --replicas, --size',
   '--name': 'init --cluster-name',
+  '--files-only': '--generate-only, --no-ssh, --no-deploy',
+  '--answers': 'init -f, init --file',
+  '--ca-cert': 'init --ca, init --cacert, init --ca-file',
+  '--port': 'init --client-port, init --base-port',
+  '--listen': 'init --bind',
+  '--key-type': '--key-algorithm',
+  '--etcd': '--etcd-version',
+  '--set': '--setting, --etcd-arg, --etcd-flag',
   '--new-key': '--rekey',
   '--detach': '--background',
   '--out': '-o, --output, --out-dir, --output-dir',

@@ -12,7 +12,8 @@ import {
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
-import { expandHome, planFromAnswers } from './answers.js';
+import { expandHome } from './answer-edits.js';
+import { planFromAnswers } from './answers.js';
 import { serverFacts } from './server-questions.js';
 import { checkPathExists } from './task.js';
 

@@ -1,23 +1,23 @@
 import type { InterviewEnvironment, MachineFacts } from '../../cli/prompts/machine-facts.js';
-import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.js';
 import {
   type Answers,
   assumed,
   createChoiceQuestion,
   type Question,
   type TextQuestion,
-  textAnswer,
 } from '../../cli/prompts/question.js';
-import type { Finding } from '../../errors/finding.js';
 import { applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { defaultPlan } from '../../plan/plan.js';
-import { findFreePorts, probeMemberPorts } from '../../runtime/ports.js';
 import { quoteValue } from '../../util/format.js';
 import { imageName, version } from '../../version.js';
-import { memberIds, planQuestion } from './answers.js';
+import { portQuestion } from './addresses.js';
+import { editsFromAnswers, limitsValidity } from './answer-edits.js';
+import { planQuestion } from './answers.js';
 import { caQuestions } from './ca-questions.js';
-import { imageObstacle, preflightQuestions } from './check-questions.js';
+import { imageObstacle } from './check-questions.js';
+import { clusterEditQuestions, editQuestion } from './edit-questions.js';
+import { localQuestions } from './local-questions.js';
 import { otherSetups } from './other-setups.js';
 import { serverQuestions, validityQuestion } from './server-questions.js';
 import { engineLabels } from './summary.js';
@@ -75,40 +75,21 @@ const count: TextQuestion = {
   },
 };
 
-const earlierMembers = (answers: Answers, index: number) =>
-  Array.from({ length: index }, (_, at) => parseMemberLine(textAnswer(answers, `member${at + 1}`), `m${at + 1}`));
-
-/** Proposes free ports. */
-async function localMemberQuestion(
-  answers: Answers,
-  index: number,
-  { probe }: InterviewEnvironment,
-): Promise<TextQuestion> {
-  const name = `m${index + 1}`;
-  const earlier = earlierMembers(answers, index);
-  const host = earlier[0]?.host ?? '127.0.0.1';
-  const taken = new Set(earlier.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
-  const ports = await findFreePorts(index, host, taken, probe);
-  const message = `Member ${index + 1} of ${answers.count}: name and address`;
-  const question = planQuestion(answers, `member${index + 1}`, message, printMemberLine({ name, host, ...ports }));
-  const check = async (value: string): Promise<Finding | undefined> =>
-    (await question.check(value)) ?? probeMemberPorts(parseMemberLine(value, name), probe);
-  return { ...question, check };
-}
-
-async function* localQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
-  yield count;
-  for (const [index, id] of memberIds(answers).entries())
-    if (answers[id] === undefined) yield assumed(await localMemberQuestion(answers, index, environment));
-  yield* preflightQuestions(answers, environment);
-}
-
 /** The members of a StatefulSet get their names and addresses from Kubernetes. */
 function* podQuestions(answers: Answers): Generator<Question> {
-  yield count;
   yield planQuestion(answers, 'namespace', 'Namespace', defaultKubernetes.namespace);
   if (answers.engine === 'included')
     yield planQuestion(answers, 'image', 'Image, which you will build and push', imageName(version()));
+  yield* clusterEditQuestions(answers);
+}
+
+const hasServers = ({ run }: Answers): boolean => run !== 'local' && run !== 'statefulset';
+
+async function* memberQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
+  yield portQuestion;
+  if (hasServers(answers)) return yield* serverQuestions(answers, environment);
+  yield count;
+  yield* answers.run === 'local' ? localQuestions(answers, environment) : podQuestions(answers);
 }
 
 async function* allQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
@@ -117,17 +98,16 @@ async function* allQuestions(answers: Answers, environment: InterviewEnvironment
   if (otherSetups.some(({ id }) => id === run)) return;
   if (run === 'files') yield formatQuestion;
   // On servers the name is asked last, so that its default can follow from the application.
-  const asksName = run !== 'local' && run !== 'statefulset' && environment.knowsName !== true;
+  const asksName = hasServers(answers) && environment.knowsName !== true;
   if (!asksName) yield assumed(nameQuestion(answers, defaultPlan.cluster.name));
   const obstacle = await imageObstacle(answers, environment.checks);
   yield assumed({ ...engineQuestion, ...(obstacle && { explanation: `note: ${obstacle}` }) }, run === 'local');
-  if (run === 'local') yield* localQuestions(answers, environment);
-  else if (run === 'statefulset') yield* podQuestions(answers);
-  else yield* serverQuestions(answers, environment);
+  yield* memberQuestions(answers, environment);
   yield* accessQuestions(answers);
+  yield editQuestion(answers, 'accessFields');
   if (asksName) yield permanentNameQuestion(answers);
   yield* caQuestions(answers, environment.checks);
-  if (run !== 'local' && run !== 'statefulset') yield assumed(validityQuestion(answers));
+  if (hasServers(answers) && !limitsValidity(editsFromAnswers(answers))) yield assumed(validityQuestion(answers));
 }
 
 /** The first question that has no answer yet; undefined when all have one. */

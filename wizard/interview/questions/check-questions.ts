@@ -7,6 +7,7 @@ import type { WizardError } from '../../errors/errors.js';
 import { isVersion } from '../../packaging/downloads.js';
 import { defaultNodeVersion } from '../../packaging/platform.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
+import { hasAnswer } from './answer-edits.js';
 import {
   automaticRelease,
   chosenRunMode,
@@ -74,6 +75,21 @@ function releaseQuestion(id: keyof typeof programs): Question {
   });
 }
 
+const checkedAnswers = {
+  listen: 'the address to listen on',
+  dataDir: 'the data folder',
+  settings: 'the settings',
+  unit: 'the limits of the unit',
+  fields: 'the other fields of the plan',
+};
+
+const hostCorrections = (answers: Answers): readonly Choice[] => [
+  ...Object.entries(checkedAnswers)
+    .filter(([id]) => hasAnswer(answers, id))
+    .map(([id, title]) => reopening(id, `Change ${title}`)),
+  ...memberIds(answers).map((id, at) => reopening(id, `Change the address or ports of member ${at + 1}`)),
+];
+
 /** Gets the releases, and checks the hosts. */
 export async function* preflightQuestions(
   answers: Answers,
@@ -84,10 +100,7 @@ export async function* preflightQuestions(
   for (const id of needed) yield assumed(releaseQuestion(id));
   const failure = await checks.preflight(planFromAnswers(answers, facts).plan, releaseFromAnswers(answers));
   if (failure === undefined) return;
-  const corrections =
-    failure.code === 'engine-missing'
-      ? []
-      : memberIds(answers).map((id, at) => reopening(id, `Change the address or ports of member ${at + 1}`));
+  const corrections = failure.code === 'engine-missing' ? [] : hostCorrections(answers);
   const releases = needed.map((id) => reopening(id, `Use a file or another version of ${programs[id].title}`));
   yield failureQuestion(answers, failure, [...corrections, ...releases, reopening('engine', 'Change the engine')]);
 }

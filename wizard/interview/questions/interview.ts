@@ -42,18 +42,22 @@ export class Interview {
       const state = await walk(this.#known, this.#surroundings, this.#reopened);
       if (state.open === undefined) return state;
       const last = state.answered.findLast(({ id }) => this.#known[id] !== undefined);
-      const answer = await this.#prompter.ask(
-        withDefaultAnswer(state.open, this.#said[state.open.id]),
-        last !== undefined,
-      );
-      const { open } = state;
-      const { reopens } = (open.kind === 'choice' && open.choices.find(({ value }) => value === answer)) || {};
-      if (reopens !== undefined) {
-        this.#surroundings.checks.forgetFailures();
-        for (const id of reopens) this.reopen(id);
-      } else if (answer !== backAnswer) this.#learn(open.id, answer);
-      else if (last !== undefined) this.reopen(last.id);
+      const isAnswered = await this.ask(state.open, last !== undefined);
+      if (!isAnswered && last !== undefined) this.reopen(last.id);
     }
+  }
+
+  /** Asks one question, which may have an answer already. @returns false if the user went back, which keeps that answer */
+  async ask(question: Question, mayGoBack = true): Promise<boolean> {
+    const answer = await this.#prompter.ask(withDefaultAnswer(question, this.#said[question.id]), mayGoBack);
+    if (answer === backAnswer) return false;
+    const { reopens } = (question.kind === 'choice' && question.choices.find(({ value }) => value === answer)) || {};
+    if (reopens === undefined) this.#learn(question.id, answer);
+    else {
+      this.#surroundings.checks.forgetFailures();
+      for (const id of [question.id, ...reopens]) this.reopen(id);
+    }
+    return true;
   }
 
   /** Marks a question to be asked again, or for the first time if its default was assumed. */

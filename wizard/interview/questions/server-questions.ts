@@ -6,10 +6,12 @@ import { type Answers, assumed, createChoiceQuestion, type Question } from '../.
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { publicAddress } from '../../plan/server-addresses.js';
-import { memberNames, parseServerList } from '../../plan/server-list.js';
+import { memberNames, parseServerList, serverListExample } from '../../plan/server-list.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
+import { chosenPorts } from './addresses.js';
 import { automaticRelease, choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
+import { clusterEditQuestions } from './edit-questions.js';
 
 /** None if the members have no servers, or those could not be reached. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {
@@ -35,7 +37,7 @@ function checkNoPort(text: string): Finding | undefined {
   if (!parseServerList(text).servers.some(({ destination }) => destination.startsWith('ssh://'))) return undefined;
   return {
     what: 'name the servers without ports',
-    hint: 'members use 2379 and 2380, which you can change in the plan',
+    hint: 'members use 2379 and 2380, unless you choose others with --port or under "Change something"',
   };
 }
 
@@ -45,7 +47,14 @@ function addressesQuestion(answers: Answers): Question {
     ...question,
     explanation: 'Name 1, 3 or 5 servers as members and clients reach them, such as: 10.0.0.1 10.0.0.2 10.0.0.3',
     isList: true,
-    check: async (value) => (await question.check(value)) ?? checkNoPort(value),
+    async check(value) {
+      const finding = (await question.check(value)) ?? checkNoPort(value);
+      if (finding?.hint !== serverListExample) return finding;
+      return {
+        what: finding.what.replace('a server for ssh', 'an address or DNS name'),
+        hint: 'for example: 10.0.0.1 10.0.0.2 db3.example.com',
+      };
+    },
   };
 }
 
@@ -67,11 +76,18 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
     const server = facts[at];
     const host =
       (server && (answers.network === 'public' ? outerAddress(server) : server.address)) ?? servers[at]?.host ?? '';
-    const line = printMemberLine({ name: memberNames(servers)[at] ?? '', host, clientPort: 2379, peerPort: 2380 });
+    const line = printMemberLine({
+      name: memberNames(servers)[at] ?? '',
+      host,
+      clientPort: 2379,
+      peerPort: 2380,
+      ...chosenPorts(answers, at),
+    });
     yield assumed(planQuestion(answers, id, `Member ${at + 1} of ${servers.length}: name and address`, line));
   }
   if (answers.run === 'files' && answers.engine === 'etcd')
     yield assumed(planQuestion(answers, 'etcd', 'Version of etcd', automaticRelease));
+  yield* clusterEditQuestions(answers);
   if (facts.length > 0) yield* preflightQuestions(answers, environment, facts);
 }
 

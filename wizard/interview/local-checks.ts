@@ -1,0 +1,57 @@
+// What would keep a new cluster on this machine from starting. It is checked before anything is written.
+
+import { access, constants, readdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { isIpAddress, isLoopback } from '../plan/address.js';
+import type { Member, Plan } from '../plan/plan.js';
+import { listenAddressOf } from '../plan/portal-listen.js';
+import { localDataFolder } from '../runtime/local/launch.js';
+import { probePort } from '../runtime/ports.js';
+import { resolveHost } from '../runtime/ssh/survey.js';
+import { isOwnHost } from '../runtime/ssh/this-machine.js';
+
+const unfit = (what: string, hint: string): WizardError => new WizardError('host-unfit', what, { hint });
+
+async function checkHostName({ host, listen }: Member): Promise<void> {
+  if (listen !== undefined || isIpAddress(host) || isLoopback(host)) return;
+  if (!(await resolveHost(host)).some(isOwnHost))
+    throw unfit(`${host} does not resolve to this machine`, 'use its IP address, and give the name with --san');
+}
+
+/** Whether the folder is writable, or can be created. */
+const isWritable = (folder: string): Promise<boolean> =>
+  access(`${folder}/`, constants.W_OK).then(
+    () => true,
+    ({ code }: NodeJS.ErrnoException) => code === 'ENOENT' && isWritable(dirname(folder)),
+  );
+
+async function checkDataFolder(folder: string): Promise<void> {
+  if (!(await isWritable(folder))) throw unfit(`you can't write to ${folder}`, 'choose a data folder that you own');
+  const entries = await readdir(folder).catch(() => []);
+  if (entries.some((name) => name !== 'lost+found'))
+    throw unfit(
+      `${folder} is not empty`,
+      `choose another data folder; ${command('snapshot restore FILE')} gives a new cluster existing data`,
+    );
+}
+
+/** @throws WizardError `host-unfit` */
+export async function checkLocalMembers(plan: Plan, dir: string): Promise<void> {
+  for (const member of plan.members) {
+    await checkHostName(member);
+    if ((member.dataDir ?? plan.cluster.dataDir) !== undefined)
+      await checkDataFolder(localDataFolder(plan, member, dir));
+  }
+}
+
+/** @throws WizardError `port-in-use` */
+export async function checkPortalPort({ portal, members }: Plan): Promise<void> {
+  if (portal === undefined) return;
+  const { host = '0.0.0.0', port } = listenAddressOf(portal);
+  const isOfMember = members.some(({ clientPort, peerPort }) => port === clientPort || port === peerPort);
+  const finding = isOfMember ? { what: `${port} is the port of a member` } : await probePort(host, port);
+  if (finding !== undefined)
+    throw new WizardError('port-in-use', `portal: ${finding.what}`, { hint: 'choose another: --set portal.port=PORT' });
+}

@@ -1,0 +1,97 @@
+// Edits of a plan's value, typed as PATH=VALUE. The caller validates the result.
+
+import type { PlanPath } from '../errors/finding.js';
+import { usageError } from '../errors/usage.js';
+import { quoteValue } from '../util/format.js';
+import { asRecord, valueAt } from '../util/input.js';
+import { entrySchema, everyEntry, type FieldSchema, findField, formatFieldPath } from './field-paths.js';
+import { planSchema } from './schema.js';
+import { readYaml } from './yaml-text.js';
+
+export interface FieldEdit {
+  readonly path: PlanPath;
+  /** Null deletes the field. */
+  readonly value: unknown;
+  /** Adds the value's entries to the present list. */
+  readonly appends?: true;
+}
+
+/** Converts only what prints the same again, so that UMask=0077 stays text. */
+function parseScalar(text: string): string | number | boolean {
+  if (text === 'true' || text === 'false') return text === 'true';
+  return Number.isFinite(Number(text)) && String(Number(text)) === text ? Number(text) : text;
+}
+
+function parseFlowYaml(text: string): unknown {
+  const { value, errors } = readYaml(text);
+  if (errors.length > 0)
+    throw usageError(`${quoteValue(text)} is not valid YAML`, 'write a list as [a, b], and fields as { a: 1, b: 2 }');
+  return value;
+}
+
+/** The field's type decides, so that a name such as 2024 needs no quotes. */
+function parseValue(text: string, schema: FieldSchema): unknown {
+  if (text === 'null') return null;
+  if (schema.type === 'string') return text;
+  const entry = entrySchema(schema);
+  if (schema.type === 'object' || entry?.type === 'object' || text.startsWith('[')) return parseFlowYaml(text);
+  const scalar = parseScalar(text);
+  // Helm writes a list as {a,b}. With quotes, it is the JSON that some of etcd's flags take.
+  const [, braced] = /^\{([^"{}]*)\}$/.exec(text) ?? [];
+  if (braced === undefined && (entry === undefined || typeof scalar === 'boolean')) return scalar;
+  const items = (braced ?? text).split(',').map((item) => item.trim());
+  return items.filter(Boolean).map((item) => (entry?.type === 'string' ? item : parseScalar(item)));
+}
+
+/** @throws WizardError `usage` */
+export function parseAssignment(text: string): FieldEdit {
+  const at = text.indexOf('=');
+  if (at < 1) throw usageError(`${quoteValue(text)} is not PATH=VALUE`, 'example: pki.certDays=90');
+  const { path, schema } = findField(text.slice(0, at));
+  return { path, value: parseValue(text.slice(at + 1), schema) };
+}
+
+const assignmentSeparator = new RegExp(`,(?=(?:${Object.keys(planSchema.shape).join('|')})[.[][^=,\\s]*=)`);
+
+/** As in Helm, commas separate assignments. Values contain commas too, so a section of the plan has to follow. */
+export const splitAssignments = (text: string): readonly string[] => text.split(assignmentSeparator);
+
+function editList(list: readonly unknown[], edit: FieldEdit, depth: number): readonly unknown[] {
+  const step = edit.path[depth];
+  if (step === list.length && edit.value !== null) return [...list, editValue(undefined, edit, depth + 1)];
+  const isSelected = (item: unknown, at: number): boolean => [everyEntry, at, valueAt(item, 'name')].includes(step);
+  if (step !== everyEntry && !list.some(isSelected)) {
+    const entries = list.map((item, at) => valueAt(item, 'name') ?? at).join(', ');
+    throw usageError(
+      `${formatFieldPath(edit.path.slice(0, depth))} has no entry ${quoteValue(step)}`,
+      `it has ${entries || 'none'}; positions count from 0, and [${list.length}] adds an entry`,
+    );
+  }
+  const edited = list.map((item, at) => (isSelected(item, at) ? editValue(item, edit, depth + 1) : item));
+  return edited.filter((item) => item !== null);
+}
+
+/** Copies what it changes, and assigns to no object. */
+function editValue(present: unknown, edit: FieldEdit, depth: number): unknown {
+  const step = edit.path[depth];
+  if (step === undefined) return edit.appends ? [...new Set([present ?? [], edit.value].flat())] : edit.value;
+  if (present === undefined && edit.value === null) return null;
+  if (Array.isArray(present) || typeof step === 'number' || step === everyEntry)
+    return editList([present ?? []].flat(), edit, depth);
+  const fields = new Map(Object.entries(asRecord(present)));
+  fields.set(step, editValue(fields.get(step), edit, depth + 1));
+  return Object.fromEntries([...fields].filter(([, value]) => value !== null));
+}
+
+/** A later edit overrides an earlier one. @throws WizardError `usage` if a list lacks the selected entry */
+export const applyFieldEdits = (plan: unknown, edits: readonly FieldEdit[]): unknown =>
+  edits.reduce((edited, edit) => editValue(edited, edit, 0), plan);
+
+/** The value that these edits give a field outside of lists; undefined if they leave it alone. */
+export function editedValue(edits: readonly FieldEdit[], ...path: readonly string[]): unknown {
+  const related = edits.filter((edit) => path.every((step, at) => (edit.path[at] ?? step) === step));
+  return valueAt(applyFieldEdits({}, related), ...path);
+}
+
+export const formatFieldEdit = ({ path, value }: FieldEdit): string =>
+  `${formatFieldPath(path)}=${typeof value === 'string' ? value : JSON.stringify(value)}`;
