@@ -1,6 +1,6 @@
 // What `quorate adopt` advises.
 
-import type { ClusterError } from '#cluster';
+import { type ClusterError, connectionFailuresOf } from '#cluster';
 import { isSignedBy, issuersOf, parseCertificate, parseCertificates } from '#pki';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { serverCertificateRepairSteps } from '../../certificates/verify/repair.js';
@@ -15,33 +15,55 @@ import type { Context } from '../command.js';
 import { passwordVariable } from '../given-secrets.js';
 import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
 
-/** Tutorials often give the server a certificate without names, which no address can match. */
-async function serverNameHint({ signal }: Context, given: Options<'adopt'>): Promise<string | undefined> {
+/** How to issue the server's certificate again, and the present one. Undefined without the CA's file. */
+async function serverRepair({ signal }: Context, given: Options<'adopt'>) {
   const [endpoint] = parseEndpoints(parseEndpointsOption(withEndpointUrls(given)).join(','));
   if (endpoint === undefined || given.cacert === undefined) return undefined;
   const [leaf] = (await tlsHandshake({ endpoint, signal })).chain;
   const current = leaf && parseCertificate(leaf.toString(), "the server's certificate");
   const repair = { hosts: [endpoint.host], ca: given.cacert, caKey: given.caKey, current };
   const steps = renderHint(await serverCertificateRepairSteps(repair));
+  return { steps, current };
+}
+
+/** Tutorials often give the server a certificate without names, which no address can match. */
+async function serverNameHint(context: Context, given: Options<'adopt'>): Promise<string | undefined> {
+  const repair = await serverRepair(context, given);
+  if (repair === undefined) return undefined;
+  const { steps, current } = repair;
   const names = current?.names.map(({ value }) => value) ?? [];
   return names.length === 0 ? `it has no names: ${steps}` : `use one of its names (${names.join(', ')}); or ${steps}`;
+}
+
+/** An expired CA causes the same failure, and a new certificate would not fix that. */
+async function expiredServerHint(
+  context: Context,
+  given: Options<'adopt'>,
+  existing: Plan | undefined,
+): Promise<string> {
+  const byOtherTool = expiredCertificatesHint(existing);
+  const repair = existing?.cluster.kubeadm === undefined ? await serverRepair(context, given) : undefined;
+  const hasExpired = repair?.current !== undefined && repair.current.notAfter <= context.now();
+  return hasExpired ? `${byOtherTool}; or ${repair.steps}` : byOtherTool;
 }
 
 /** @returns undefined if the error's own hint fits */
 export async function connectionHint(
   context: Context,
-  { code, message }: ClusterError,
+  error: ClusterError,
   given: Options<'adopt'>,
   existing: Plan | undefined,
 ): Promise<string | undefined> {
-  if (message.includes('is not for this host')) return serverNameHint(context, given);
-  if (message.includes('certificate has expired')) return expiredCertificatesHint(existing);
-  if (message.includes('not issued by') && given.cacert === undefined)
+  const failures = connectionFailuresOf(error);
+  if (failures.includes('server-name-mismatch')) return serverNameHint(context, given);
+  if (failures.includes('server-expired')) return expiredServerHint(context, given, existing);
+  if (failures.includes('client-expired')) return expiredCertificatesHint(existing);
+  if (failures.includes('server-untrusted') && given.cacert === undefined)
     return "add --cacert with the cluster's CA certificate";
-  if (code === 'user-empty')
+  if (error.code === 'user-empty')
     return `this etcd signs users in by password: export ${passwordVariable} with root's, and add --user root`;
-  if (/refused the client certificate|closed the connection/.test(message) && given.caKey !== undefined)
-    return `if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
+  if ((failures.includes('client-rejected') || failures.includes('closed')) && given.caKey !== undefined)
+    return `a member with --client-cert-allowed-hostname rejects Quorate's certificates until that flag is removed; if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
   return undefined;
 }
 
