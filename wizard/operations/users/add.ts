@@ -178,7 +178,12 @@ export const addUsersEdit =
 export async function addUserToStore(workspace: Workspace, user: User, now: Date): Promise<AddedUser> {
   const { plan, dir } = workspace;
   const store = await syncUserToStore(workspace, user);
-  return { user, plan, store, others: await certificatesOutsideKit({ name: user.name, plan }, dir, now) };
+  return {
+    user,
+    plan,
+    store,
+    others: await certificatesOutsideKit({ name: user.name, plan }, dir, now, workspace.signal),
+  };
 }
 
 /** @throws WizardError `answer-refused` */
