@@ -185,7 +185,8 @@ export function profileProblems(profile: CustomProfile): string[] {
     reasons.push('with serverAuth it needs names of the kind dns or ip, for clients to verify');
   }
   if (namesRequired && nameKinds.length === 0) reasons.push('it requires names, but allows no kind of name');
-  if (commonName === 'absent' && !namesRequired)
+  // Only an empty subject needs alternative names (RFC 5280 4.1.2.6).
+  if (commonName === 'absent' && !namesRequired && profile.organization === undefined)
     reasons.push('without a common name it must require subject alternative names');
   if (!isDays(daysMax, leafDaysMax)) reasons.push(`its daysMax is not a whole number from 1 to ${leafDaysMax}`);
   else if (!isDays(daysDefault, daysMax)) reasons.push(`its days are not a whole number from 1 to ${daysMax}`);

@@ -24,8 +24,17 @@ interface Store {
   readonly key: string;
 }
 
-/** Does not wait until it is ready. @param folder for its own files */
-export async function startApiServer(folder: string, store: Store, args: readonly string[] = []): Promise<ApiServer> {
+/**
+ * Does not wait until it is ready.
+ * @param folder for its own files
+ * @param wrapper a command that runs it elsewhere
+ */
+export async function startApiServer(
+  folder: string,
+  store: Store,
+  args: readonly string[] = [],
+  wrapper: readonly string[] = [],
+): Promise<ApiServer> {
   const [port, token] = [await freePort(), randomUUID()];
   const [key, tokens] = [join(folder, 'accounts.key'), join(folder, 'tokens.csv')];
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
@@ -46,7 +55,8 @@ export async function startApiServer(folder: string, store: Store, args: readonl
     'service-account-signing-key-file': key,
     'service-account-issuer': 'https://localhost',
   }).map(([name, value]) => `--${name}=${value}`);
-  const server = spawn('kube-apiserver', [...flags, ...args], { stdio: 'ignore' });
+  const [program = '', ...words] = [...wrapper, 'kube-apiserver', ...flags, ...args];
+  const server = spawn(program, words, { stdio: 'ignore' });
   await once(server, 'spawn');
   const exited = once(server, 'exit');
   return {

@@ -8,6 +8,7 @@ import { maintenanceOperations } from './operations/maintenance.js';
 import { memberOperations } from './operations/members.js';
 import { mistakes } from './operations/mistakes.js';
 import type { Args, Operation } from './operations/operation.js';
+import { ownAccessOperations } from './operations/own-access.js';
 import { recoveryOperations } from './operations/recovery.js';
 import { ssoOperations } from './operations/sso.js';
 import { userOperations } from './operations/users.js';
@@ -15,6 +16,7 @@ import type { SiteKind } from './site.js';
 
 const table = {
   ...userOperations,
+  ...ownAccessOperations,
   ...grantOperations,
   ...ssoOperations,
   ...mistakes,

@@ -29,6 +29,11 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         rotate; cancel-rotation kill@12`,
     },
     {
+      title: "a prefix, a corrected invitation and an application's kit, through a restore and a CA rotation",
+      text: `included 3 portal: grant-prefix ann kill@8; invite-again cy reader; restore; remove-user ann;
+        add-application ann writer kill@12; rotate new-keys; finish; revoke ann key-compromise`,
+    },
+    {
       title: 'an upgrade, followed by membership changes',
       text: `included 3 released: install; renew all; upgrade; replace-member m2 moved kill@14; partition m1;
         revoke ann key-compromise; repair; configure 100000`,

@@ -1,8 +1,12 @@
 import { appendFile, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { parse } from 'yaml';
 import { quoteShell } from '#templates';
 import { serviceName } from '../../wizard/plan/plan.js';
+import { startApiServer } from '../interop/api-server.js';
+import { installKit } from '../interop/installed-kit.js';
+import { temporaryFolder } from '../support/folders.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
@@ -231,13 +235,13 @@ for (const engine of enginesOr('etcd')) {
     t.regex(await host.run('sh install.sh'), /^m1 needs no restart\n/);
   });
 
-  onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').test(
-    `${engine}: the generated README installs a static pod`,
+  onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserver').test(
+    `${engine}: the generated README installs a static pod, and the API server starts from its kit`,
     async (t) => {
       const network = await bootServers(t, 0);
       await startKubelet(t, network);
       const admin = await adminIn(t, network);
-      await admin.done('init', nodeAddress, '--files-only', '--static-pods', '--engine', engine);
+      await admin.done('init', nodeAddress, '--files-only', '--static-pods', '--engine', engine, '--for', 'kubernetes');
       const run = (script = 'false'): Promise<unknown> => {
         const prelude = `quorate() { '${process.execPath}' '${main}' "$@"; }; cd '${admin.dir}/members'`;
         return execute(...network.admin('sh', '-ec', `${prelude}\n${script}`));
@@ -252,6 +256,22 @@ for (const engine of enginesOr('etcd')) {
       const install = `set -e; cd "$(mktemp -d)"; tar -x\n${commandsUnder(guide, '2.')[0]?.replaceAll('NAME', 'm1')}`;
       await run(`tar -c ${filesFor(guide, nodeAddress).join(' ')} | ssh ${nodeAddress} ${quoteShell(install)}`);
       await run(`until quorate status --dir ..; do sleep 2; done; ${commandsUnder(guide, '3.')[0]}`);
+      const kit = installKit(t, admin.dir, 'kube-apiserver-etcd-client');
+      const { endpoints, caFile, certFile, keyFile } = parse(kit.read('kubeadm-etcd.yaml')).etcd.external;
+      const store = {
+        endpoints: endpoints.map((url: string) => new URL(url).host),
+        ca: caFile,
+        cert: certFile,
+        key: keyFile,
+      };
+      const api = await startApiServer(temporaryFolder(t), store, [], network.admin('env', ...kit.wrapper).flat());
+      t.teardown(api.stop);
+      const retries = '--retry 90 --retry-delay 2 --retry-all-errors';
+      await run(
+        `curl -fsSk --noproxy '*' ${retries} -H 'authorization: Bearer ${api.token}' ${api.url}/api/v1/namespaces/default`,
+      );
+
+      await admin.done('user', 'add', 'app', '--readwrite', '/app/');
       await run('. ../users/app/app.env; etcdctl put /app/a 1');
       await t.throwsAsync(run('. ../users/app/app.env; etcdctl put /other 1'), { message: /permission denied/ });
     },

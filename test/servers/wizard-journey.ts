@@ -64,7 +64,9 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
 
   await shell.start('quorate invite ann');
   await typePassphrase(shell);
-  await choose(shell, 'Role of ann', 'app-writer');
+  await choose(shell, 'Permissions of ann', 'the role app-writer');
+  await shell.reply(/End date[^✔]*/, '');
+  await shell.reply(/Run it\? \(Y\/n\)/, '');
   await shell.reply(/on\s+m1\?\s+\(Y\/n\)/, '');
   const invitation = await shell.ends();
   const [, link, code = ''] = /with it\.\s+(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(invitation) ?? [];

@@ -1,5 +1,5 @@
 import { copyFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { choose } from '../support/tmux.js';
@@ -36,12 +36,14 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await choose(shell, 'Validity of certificates', 'one year');
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
-  const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) => new RegExp(` ${name}: (\\S+)`).exec(screen)?.[1]);
+  const password = /PASSWORD is in\s+(\S+)/.exec(screen)?.[1] ?? '';
+  const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) =>
+    new RegExp(` ${name}: (\\S+)`).exec(screen)?.[1]?.replace('/etc/patroni/etcd', dirname(password)),
+  );
   t.regex(screen, /can't\s+type\s+the\s+sudo\s+password/);
   const [, day] =
     /notAfter=(\S+)/.exec(await shell.run(`openssl x509 -in ${cert} -noout -enddate -dateopt iso_8601`)) ?? [];
   t.true(screen.includes(`The first expires on ${day}.`), screen);
-  const password = /PASSWORD is in (\S+)/.exec(screen)?.[1];
   const signIn = `printf '{"name":"patroni","password":"%s"}' $(cat ${password}) | curl -s --cacert ${ca} --cert ${cert} --key ${key} -d @- https://${server.address}:2379/v3/auth/authenticate`;
   t.regex(await shell.run(signIn), /"token":/);
   await shell.run('systemctl is-enabled quorate-store');
@@ -51,7 +53,7 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await shell.start('quorate');
   await choose(shell, 'What do you want', 'schedule renewal');
   await shell.shows(/renewal is automatic/, slowMs);
-  await choose(shell, 'What do you want', 'quit');
+  await shell.reply(/Back to the menu\? \(Y\/n\)/, 'n');
   await shell.ends();
   t.regex(await shell.run('quorate cert renew --all --yes'), /uploaded certificates to m1/);
   t.regex(await shell.run('quorate doctor'), /no problems found/);
@@ -127,6 +129,8 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
   t.regex(await choose(shell, 'What do you want', 'install the cluster'), /not installed yet/);
   await typePassphrase(shell);
   await shell.reply(/as root\? \(Y\/n\)/, '');
+  await shell.shows(/Back to the menu/, slowMs);
+  shell.press('Enter');
   t.regex(
     await choose(shell, 'What do you want', 'quit', slowMs),
     /quorate kv put.*can't reach the endpoints.*demo is healthy/s,

@@ -76,6 +76,12 @@ const roles: Round = {
       keeps: responds('bob', { 'get /c/': 'allowed' }),
     },
     {
+      edits: [set('access.roles[mixed].owner', 'ann')],
+      outcome: 'in effect',
+      isReadOnUse: true,
+      keeps: responds('ann', { 'get /narrowed/': 'allowed' }),
+    },
+    {
       edits: [set('access.users[bob].until[d]', '2020-01-01')],
       outcome: 'in effect',
       check: responds('bob', { 'get /d/': 'denied' }),
@@ -116,6 +122,16 @@ const users: Round = {
       keeps: responds('eve', { 'get /a/': 'allowed' }),
     },
     {
+      edits: [set('access.users[hal].application', 'patroni')],
+      outcome: 'in effect',
+      async check(cluster) {
+        const kit = newKit(cluster, 'hal');
+        const stem = join(dirname(kit.key), 'hal-gateway');
+        const login = await passwordOf(cluster, 'hal', kit);
+        await request(cluster, { ...login, certificate: `${stem}.crt`, key: `${stem}.key` }, 'get /a/');
+      },
+    },
+    {
       edits: [set('access.users[fay].password', false)],
       outcome: 'in effect',
       check: async (cluster) =>
@@ -152,7 +168,7 @@ export const accessTopic: Topic = {
     add('access.users', { name: 'ann', roles: ['mixed'] }),
     add('access.users', { name: 'bob', roles: ['a', 'b', 'c', 'd'] }),
     ...['cy', 'dee', 'eve'].map((name) => add('access.users', { name, roles: ['a'] })),
-    add('access.users', { name: 'fay', roles: ['a'], password: true }),
+    ...['fay', 'hal'].map((name) => add('access.users', { name, roles: ['a'], password: true })),
   ],
   rounds: [roles, users],
 };

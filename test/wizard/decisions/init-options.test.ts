@@ -315,8 +315,8 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     }).map(([name, fields]) => plans(`${filesOnly} --for ${name}`, fields)),
     writes(
       `${filesOnly} --for patroni`,
-      ['users/patroni/patroni.password', 'issued/proxy-client'],
-      [/patroni: .*\/service\//],
+      ['users/patroni/patroni.password', 'users/patroni/patroni-gateway.crt'],
+      [/patroni: .*\/service\//, /settings for Patroni are in \S+patroni-etcd\.yml/],
     ),
     rejects(`${filesOnly} --for unknown`, /is not one of/),
   ],

@@ -10,7 +10,7 @@ import { answer, choose, openPane, type Pane, select } from '../../support/tmux.
 const terminal = judge('tmux');
 
 const menu = /^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
-const ended = /✔ What do you want[\s\S]*\? What do you want to do\?[\s\S]*⏎ select\s*$/;
+const ended = /\? Back to the menu\? \(Y\/n\)\s*$/;
 
 /** Opens a task, and sees its first question or its end. @param path `GROUP/TASK`, or a task of the first menu */
 async function open(pane: Pane, path: string, then: RegExp): Promise<void> {
@@ -33,7 +33,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   );
   const { take, end } = film(t, pane, 'day-two-live', dir, withoutChances);
   const again = async (): Promise<void> => {
-    await select(pane, 'quit');
+    answer(pane, 'n');
     await pane.shows(/ended with 0/);
     pane.press('Enter');
     await pane.shows(menu);

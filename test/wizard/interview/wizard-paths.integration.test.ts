@@ -245,20 +245,25 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
     await pane.shows(said);
   }
   answer(pane, 'bob');
-  await take('the role', /\? Role[\s\S]*⏎ select/);
+  await take('the role', /\? Permissions of bob[\s\S]*⏎ select/);
+  await choose(pane, 'Permissions of bob', 'the role w');
+  await pane.shows(/\? End date/);
   pane.press('Enter');
   await pane.shows(/\? Run it\?/);
   pane.press('Escape');
-  await pane.shows(/\? Role[\s\S]*⏎ select\s*$/);
+  await pane.shows(/\? End date/);
   pane.press('Enter');
   await pane.shows(/\? Run it\?[^?]*$/);
   answer(pane, 'n');
   await take('another answer', /\? User name \(bob\)/);
   pane.press('Enter');
-  await pane.shows(/\? Role[\s\S]*⏎ select\s*$/);
+  await choose(pane, 'Permissions of bob', 'the role w');
+  await pane.shows(/\? End date/);
   pane.press('Enter');
   await take('review', /\? Run it\? \(Y\/n\)\s*$/);
   t.false(existsSync(join(dir, 'users/bob')));
+  pane.press('Enter');
+  await pane.shows(/\? Back to the menu/);
   pane.press('Enter');
   await choose(pane, 'What do you want', 'quit');
   await take('the command', /ended with 0/);

@@ -77,6 +77,7 @@ test('a new user keeps every field', (t) => {
     until: { root: '2099-01-01' },
     password: true,
     needsPassword: true,
+    application: 'patroni',
     longLived: true,
     keyType: 'ed25519',
     key: 'portal',

@@ -40,14 +40,27 @@ judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
     t.is(refused.code, 1);
     t.regex(refused.stderr, /the portal did not start: port \d+ is in use\nhint: .*portal\.port/);
 
-    const pane = openPane(t, `'${process.execPath}' '${main}' invite ann --dir '${cluster.dir}'`);
-    await choose(pane, 'Role of ann', 'a new role');
+    const pane = openPane(t, `'${process.execPath}' '${main}' invite ann --dir '${cluster.dir}'`, {
+      columns: 80,
+      rows: 24,
+    });
+    await choose(pane, 'Permissions of ann', 'read and write');
     await pane.shows(/Key prefix/);
+    answer(pane, '/typo/');
+    await pane.shows(/\? End date/);
+    pane.press('Escape');
+    await pane.shows(/\? Key prefix/);
     answer(pane, '/app/');
-    await pane.shows(/Start it on this machine\?/);
+    await pane.shows(/\? End date/);
+    answer(pane, '30d');
+    await pane.shows(/\? Run it/);
+    pane.press('Enter');
+    await pane.shows(/this\s+machine\?/);
     pane.press('Enter');
     const [, link = '', CODE] =
-      /with it\.\s+(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(await pane.shows(/ended with 0/)) ?? [];
+      /Send this to ann.*with it\.\s+(https:\S+\/join\/\S+).*by phone\s+(\S+)/s.exec(
+        await pane.shows(/ended with 0/),
+      ) ?? [];
     const kit = cluster.at('../ann');
     const page = execFileSync('curl', ['-sk', link], { encoding: 'utf8' });
     t.true(page.includes(`quorate join '${link}'`) && page.includes('/script | sh'), page);

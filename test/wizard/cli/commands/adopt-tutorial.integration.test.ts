@@ -133,8 +133,9 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await pane.shows(/verified at default: app keeps access over gRPC/);
   await reply('Give a new user access');
   await reply('User name');
-  await choose(pane, 'Role', 'a new role');
-  await reply('Key prefix');
+  await choose(pane, 'Permissions of ann', 'read and write');
+  await reply('Key prefix', '/shop/');
+  await reply('End date');
   await reply('Run it');
   await pane.shows(/ended with 0/);
 

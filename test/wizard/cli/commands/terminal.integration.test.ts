@@ -115,8 +115,10 @@ terminal.test(
     await pane.shows(/> "ADA" is already /);
     answer(pane, 'bob');
     await choose(pane, 'Permissions of bob', 'the role ada-writer');
+    await pane.shows(/\? End date for bob/);
+    answer(pane, '2099-01-31');
 
-    const screen = await pane.shows(/bob: readwrite prefix \/ada\/[\s\S]*⏎ select\s*$/);
+    const screen = await pane.shows(/bob: readwrite prefix \/ada\/; until 2099-01-31[\s\S]*⏎ select\s*$/);
     t.false(screen.includes('correct horse'));
     t.false(existsSync(dir));
     pane.press('Enter');
