@@ -49,6 +49,9 @@ export const readAdoptedUsers = async (dir: string): Promise<readonly AdoptedUse
 export const currentAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
   (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? [] : name));
 
+export const removedAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
+  (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
+
 /** Also takes later users who leave a certificate from before the adoption. */
 export async function recordRemovalOfAdoptedUsers(
   dir: string,
