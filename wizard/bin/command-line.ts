@@ -16,7 +16,15 @@ import { cliInvocationName } from '../cli/invocation.js';
 import { warnIfNodeOutdated } from '../cli/node-release.js';
 import { Passphrases } from '../cli/passphrases.js';
 import { findMisreadArgument } from '../cli/suggestions/command-words.js';
-import { isKnown, type Line, optionValue, splitLine, startsWith } from '../cli/suggestions/line.js';
+import {
+  findCommand,
+  flagsOf,
+  isKnown,
+  type Line,
+  optionValue,
+  splitLine,
+  startsWith,
+} from '../cli/suggestions/line.js';
 import { localPhrases } from '../cli/suggestions/synonyms.js';
 import { translate } from '../cli/suggestions/translate.js';
 import type { Terminal } from '../cli/terminal.js';
@@ -216,8 +224,15 @@ function newProgram({ terminal }: Invocation): Parser {
 const withHelpOption = ({ words, rest }: Line): Line =>
   words[0] === 'help' ? withHelpOption({ words: words.slice(1), rest: ['--help', ...rest] }) : { words, rest };
 
+/** Keeps --help and --version from loading etcd's flags. */
+const mayHaveAliases = (init: CliCommand, { rest }: Line): boolean =>
+  rest.some((arg) => arg === '--set' || (arg.startsWith('--') && !flagsOf(init).has(arg)));
+
 async function translateForCluster(typed: Line, dir: string): Promise<Line> {
   const line = translate(typed);
+  const entry = findCommand(line.words);
+  if (entry?.name === 'init' && mayHaveAliases(entry, line))
+    return (await import('../cli/init-aliases.js')).expandInitAliases(entry, line);
   const meant = localPhrases.get(line.words.join(' '));
   if (meant === undefined) return line;
   const { mode } = await (await import('../cli/suggestions/situation.js')).readCluster(dir);

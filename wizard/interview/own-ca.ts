@@ -28,7 +28,9 @@ export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): 
     return { certificates, key, isEncrypted: passphrase !== undefined };
   } catch (error) {
     if (!(error instanceof PkiError)) throw error;
-    throw new WizardError('answer-refused', error.message, { hint: error.hint, cause: error });
+    // That option belongs to `cert ca-import`.
+    const hint = error.hint?.replace('--root needs', "the CA certificate's file also needs");
+    throw new WizardError('answer-refused', error.message, { hint, cause: error });
   }
 }
 

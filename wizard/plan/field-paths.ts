@@ -26,6 +26,8 @@ const maxPathLength = 400;
 const maxCorrections = 3;
 const prototypeNames: readonly string[] = ['__proto__', 'constructor', 'prototype'];
 
+const shortNames: readonly string[] = [...flagNames, ...Object.values(directiveNames).flat()];
+
 let jsonSchema: FieldSchema | undefined;
 
 function rootSchema(): FieldSchema {
@@ -77,10 +79,14 @@ function pathsBelow(schema: FieldSchema, path: readonly string[]): (readonly str
   ]);
 }
 
+/** `data-dir` is the field dataDir, and not etcd's flag. */
+const camelCase = (name: string): string => name.replace(/[-_](.)/g, (_, letter: string) => letter.toUpperCase());
+
 /** The shortest of these paths that ends in a similar name. */
 function findByName(name: string, paths: readonly (readonly string[])[]): readonly string[] | undefined {
   const names = paths.map((path) => path.at(-1) ?? '');
-  const meant = findClosestMatch(name, names);
+  // MemoryMx is nearer to a directive than to the field memory.
+  const meant = findClosestMatch(name, [...names, ...shortNames]);
   return paths.toSorted((a, b) => a.length - b.length).find((path) => path.at(-1) === meant);
 }
 
@@ -91,11 +97,11 @@ function findNearestPath({ path, schema, unknown }: Field, corrections = maxCorr
   if (corrections === 0) return undefined;
   const homes = [pathsBelow(schema, path.map(String)), pathsBelow(rootSchema(), [])];
   for (const paths of homes) {
-    const home = findByName(step, paths);
+    const home = findByName(camelCase(step), paths);
     const nearest = home && findNearestPath(follow([...home, ...rest]), corrections - 1);
     if (nearest !== undefined) return nearest;
   }
-  const name = findClosestMatch(rest.at(-1) ?? step, [...flagNames, ...Object.values(directiveNames).flat()]);
+  const name = findClosestMatch(rest.at(-1) ?? step, shortNames);
   return name === undefined ? undefined : expandName(name);
 }
 

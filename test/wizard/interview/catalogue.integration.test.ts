@@ -183,7 +183,7 @@ const wrongAnswers: readonly (readonly [
   ['member2', 'm2 127.0.0.1', /port 2379 on 127\.0\.0\.1 is used twice: client port of m2/],
   ['member2', 'm2 10.0.0.2', /can't reach the loopback address 127\.0\.0\.1/],
   ['member2 b', 'm2 10.0.0.1:1,2', /is also the host of m1/, { run: 'systemd', servers: 'a b c' }],
-  ['member1', 'm1 127.0.0.1', /other machines can't reach/, { listen: '10.0.0.1' }],
+  ['member1', 'm1 127.0.0.1', /other machines can't reach/, { listen: '10.0.0.1', count: '1' }],
   ['settings', 'log-level', /is not NAME=VALUE/],
   ['settings', 'log-level="warn', /lacks a closing quote/],
   ['unit', 'MemoryMax=much', /Service.MemoryMax: /, { run: 'systemd', servers: 'a' }],

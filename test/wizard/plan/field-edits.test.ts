@@ -37,6 +37,7 @@ const refusals: Readonly<Record<string, string>> = {
   'settings.log-level=warn': 'did you mean cluster.settings.log-level?',
   'cluster.log-level=warn': 'did you mean cluster.settings.log-level?',
   'resources.limits.memory=1Gi': 'did you mean cluster.pod.resources.limits.memory?',
+  'cluster.data-dir=/a': 'did you mean cluster.dataDir?',
   'cluster.certDays=9': 'did you mean pki.certDays?',
   'members.clientPort=1': 'did you mean members[*].clientPort?',
   'MemoryMx=1G': 'did you mean cluster.systemd.Service.MemoryMax?',
