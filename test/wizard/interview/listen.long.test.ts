@@ -61,7 +61,7 @@ for (const options of [`--listen ${adminAddress}`, '--listen 0.0.0.0 --engine et
     t.is((await withKit('etcdctl put /ann/a 1')).stdout, 'OK\n');
     await t.throwsAsync(withKit('etcdctl get /app/a'), { message: /permission denied/ });
     await t.throwsAsync(withKit('seq 9000 | etcdctl put /ann/b'), { message: /request is too large/ });
-    const files = '-CAfile "$ETCDCTL_CACERT" -cert "$ETCDCTL_CERT" -key "$ETCDCTL_KEY"';
+    const files = '-CAfile "$ETCDCTL_CACERT" -cert "$ETCDCTL_CERT" -cert_chain "$ETCDCTL_CERT" -key "$ETCDCTL_KEY"';
     const handshake = `openssl s_client -connect ${adminAddress}:2379 ${files} -verify_hostname lb.test </dev/null`;
     t.regex((await withKit(handshake)).stdout, /Verification: OK/);
     t.regex((await admin.run(init)).stderr, /is up to date/);

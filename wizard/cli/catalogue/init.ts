@@ -24,7 +24,7 @@ export const setupCommands = {
       '--ca-cert <file>': 'your own CA, with its chain: PEM or PKCS#12',
       '--ca-key <file>': 'the key of that CA, for PEM',
       '--set <path=value...>':
-        'any field of the plan, as in Helm; repeatable. Such as cluster.settings.quota-backend-bytes=8G (any flag), cluster.systemd.Service.MemoryMax=4G (any directive), cluster.pod.resources.limits.memory=4Gi, pki.certDays=90, pki.caDays=1825, members[0].name=a, upkeep.backups.keep=30, cluster.run=statefulset',
+        'any field of the plan, as in Helm; repeatable. Such as cluster.settings.quota-backend-bytes=8G (etcd flags), cluster.systemd.Service.MemoryMax=4G (any directive), cluster.pod.resources.limits.memory=4Gi, pki.certDays=90, pki.caDays=1825, members[0].name=a, upkeep.backups.keep=30, cluster.run=statefulset',
       '--etcd <file>': 'the etcd to install: a version, archive or binary',
       '--node <file>': 'the Node.js for the servers: a version or archive',
       '--answers <file>': 'take the answers from a plan file; - reads stdin',
