@@ -9,7 +9,6 @@ import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { waitOptions } from '../workspace/session.js';
 import { missingLocalEtcd } from './checks.js';
-import { issueGatewayCertificate } from './connection-settings.js';
 import { interviewForSetup, type Setup } from './conversation.js';
 import { nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { requireSamePlan } from './existing-plan.js';
@@ -51,7 +50,6 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
     context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
-  await issueGatewayCertificate(context, plan);
   if (!starts) printInstallInstructions(context, plan, release);
   else if (runsLocally(plan)) await startOnThisMachine(context, plan, setup.startsPortal ? plan.portal : undefined);
   else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks);

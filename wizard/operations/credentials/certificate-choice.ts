@@ -8,11 +8,14 @@ import { synchronizePortal } from '../../access/records/synchronize.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { resolveCertificateFiles } from '../../certificates/ca-history.js';
 import { findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
+import { currentAdoptedUsers } from '../../workspace/adoption.js';
 import { withDirLedgers } from '../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
+import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.js';
 import type { CertificateSelection } from './end.js';
 import { findLeakedPasswords } from './end.js';
 
@@ -45,10 +48,23 @@ export async function planRevocation(
     const serials = reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], chosen, typed);
     const others = serials.flatMap((serial) => ledgers.map((each) => each.find(serial)).find(Boolean) ?? []);
     return { entries: [...chosen, ...others], spared };
-  });
+  }).catch((error: unknown) => rethrowWithPasswordHint(error, dir, typed));
   const selection = { kind: 'certificates', entries, reason } as const;
   const valid = entries.filter((entry) => stateOf(entry, now) !== 'revoked');
+  for (const presented of await findMemberCertificates(workspace, valid))
+    workspace.report.warn(
+      `${describeMemberCertificate(presented)}; a member needs another one before it reads the revocation list`,
+    );
   return { selection, valid, spared, leaked: await findLeakedPasswords(workspace, selection) };
+}
+
+/** A user from before the adoption may have only a password. */
+async function rethrowWithPasswordHint(error: unknown, dir: string, typed: readonly string[]): Promise<never> {
+  if (!(error instanceof WizardError) || error.code !== 'no-such-certificate') throw error;
+  const user = (await currentAdoptedUsers(dir)).find((name) => typed.includes(name));
+  if (user === undefined) throw error;
+  const hint = `${error.hint}; to replace the user's password: ${command('user passwd', user)}`;
+  throw new WizardError(error.code, error.message, { wanted: typed, hint, cause: error });
 }
 
 /**
