@@ -1,6 +1,6 @@
 // The settings with which applications connect to a cluster.
 
-import { stringify } from 'yaml';
+import { Document, isScalar, visit } from 'yaml';
 import { markdownCode, quoteShellIfNeeded } from './quoting.js';
 
 export interface ApplicationConnection {
@@ -13,7 +13,19 @@ export interface ApplicationConnection {
 }
 
 const addressesOf = (endpoints: readonly string[]): string[] => endpoints.map((url) => url.replace('https://', ''));
-const toYaml = (value: object): string => stringify(value, { version: '1.1', lineWidth: 0 });
+
+/** Lists take one line, so that the settings fit on a screen. */
+function toYaml(value: object): string {
+  const document = new Document(value, { version: '1.1' });
+  visit(document, {
+    Seq(_key, list) {
+      list.flow = true;
+      // Older parsers reject a colon in an unquoted item.
+      for (const item of list.items) if (isScalar(item)) item.type = 'QUOTE_DOUBLE';
+    },
+  });
+  return document.toString({ lineWidth: 0, directives: false, flowCollectionPadding: false });
+}
 
 /** For patroni.yml. Omits `use_proxies`, with which Patroni can't start while the first host is down. */
 export const patroniSettings = ({ endpoints, ca, certificate, key }: ApplicationConnection, username: string): string =>

@@ -39,7 +39,7 @@ export const applications: Readonly<Record<ApplicationName, Application>> = {
     file: 'patroni-etcd.yml',
     target: 'patroni.yml',
     account: 'postgres',
-    note: 'These settings need Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of each series. For an older one, as in Debian 12 and 13, add "use_proxies: true"; it then starts only while the first host is up.',
+    note: 'Before 3.3.9, 4.0.8 and 4.1.1, as in Debian 12 and 13, Patroni needs "use_proxies: true", and then starts only while the first host is up.',
   },
   coredns: {
     title: 'CoreDNS',

@@ -9,7 +9,8 @@ import { chooseInvitees } from '../../../wizard/cli/commands/portal/invitees.js'
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
 import { checkInvitees } from '../../../wizard/operations/users/invitees.js';
 import type { Plan, Role } from '../../../wizard/plan/plan.js';
-import { invite, parseLinkLifetime } from '../../../wizard/portal/invite.js';
+import { addPortal, invite, parseLinkLifetime } from '../../../wizard/portal/invite.js';
+import { recordAdoptedMembers } from '../../../wizard/workspace/adoption.js';
 import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
@@ -203,3 +204,14 @@ test('a link lasts for at most 30 days', (t) => {
   for (const given of ['721h', '0m', '-1h', '24', 'never'])
     t.throws(() => parseLinkLifetime(given), { code: 'usage' }, given);
 });
+
+for (const [adopted, member] of [
+  [['m1'], undefined],
+  [[], 'm1'],
+] as const)
+  test.serial(`a first portal runs ${member ? 'beside a member after' : 'with DIR before'} the takeover`, async (t) => {
+    const dir = copyDir(t);
+    writePlan(dir, createPlan({ cluster: { name: 'demo', run: 'systemd' }, members: stopped }));
+    await recordAdoptedMembers(dir, adopted);
+    t.like((await addPortal(createContext(dir))).portal, { member, port: 8443 });
+  });

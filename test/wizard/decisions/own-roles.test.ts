@@ -114,3 +114,9 @@ test.serial('an invitation replaces the access of an earlier one until the user 
   await openHistoryFile(dir).record([{ kind: 'device-added', user: 'kim', by: 'kim' }], new Date());
   await refused('invite kim --read /other/', /already has the user kim/);
 });
+
+test.serial('a kit for Patroni does not replace the password of a user in the store unasked', async (t) => {
+  const { root, refused } = await startWithTeam(t);
+  await root.auth.userAdd('patroni', 'in use');
+  await refused('user add db patroni --for patroni', /already has a user patroni.*--password-stdin/s);
+});

@@ -25,21 +25,23 @@ function endDateFinding(until: string): Finding | undefined {
   return expiryRule(until) ?? (parseExpiry(until) > Date.now() ? undefined : { what: `${until} is in the past` });
 }
 
-export const endDateQuestion = (id: string, message = 'End date'): Question =>
-  createTextQuestion(id, `${message}, such as 2030-01-31 or 30d`, noEndDate, endDateFinding);
+export const endDateQuestion = (id: string, message = 'End date', proposal = noEndDate): Question =>
+  createTextQuestion(id, `${message}, such as 2030-01-31 or 30d`, proposal, endDateFinding);
 
 interface AccessQuestionOptions {
   /** Begins the ids, which end with Access, Prefix and Until. */
   readonly id: string;
   readonly name: string;
   readonly roles: readonly Role[];
+  /** The proposed end date. */
+  readonly until?: string | undefined;
   /** Choices before and after the usual ones. */
   readonly first?: readonly ChoiceRow[];
   readonly last?: readonly ChoiceRow[];
 }
 
 export function newAccessQuestions(answers: Answers, options: AccessQuestionOptions): readonly Question[] {
-  const { id, name, roles, first = [], last = [] } = options;
+  const { id, name, roles, until = noEndDate, first = [], last = [] } = options;
   const access = createChoiceQuestion(`${id}Access`, `Permissions of ${name}`, [
     ...first,
     ['readwrite', 'read and write', 'a new role for the keys under a prefix, which you enter next'],
@@ -52,7 +54,7 @@ export function newAccessQuestions(answers: Answers, options: AccessQuestionOpti
   if (chosen === sameAccess) return [access];
   const prefix = { ...prefixQuestion, id: `${id}Prefix`, message: `Key prefix of ${name}`, default: `/${name}/` };
   const hasPrefix = chosen === 'read' || chosen === 'readwrite';
-  return [access, ...(hasPrefix ? [prefix] : []), endDateQuestion(`${id}Until`, `End date for ${name}`)];
+  return [access, ...(hasPrefix ? [prefix] : []), endDateQuestion(`${id}Until`, `End date for ${name}`, until)];
 }
 
 function newNameFinding(plan: Plan, name: string): Finding | undefined {
@@ -110,9 +112,12 @@ export const additionDialogue = (plan: Plan): Dialogue => ({
   command: (answers) => ['user', 'add', textAnswer(answers, 'name'), ...optionWords(answeredOptions(answers))],
 });
 
+const endDateOf = ({ access }: Plan, name: string): string | undefined =>
+  Object.values(access.users.find((user) => user.name === name)?.until ?? {})[0];
+
 /** Without `--until`, a user who is invited again would keep their end date. */
 export function invitationOptions(plan: Plan, answers: Answers): AnsweredOptions {
-  const hasEndDate = plan.access.users.some(({ name, until }) => name === answers.name && until !== undefined);
+  const hasEndDate = endDateOf(plan, textAnswer(answers, 'name')) !== undefined;
   const options = answeredOptions(answers);
   return hasEndDate && answers.userAccess !== sameAccess ? { until: noEndDate, ...options } : options;
 }
@@ -136,6 +141,7 @@ export function invitationDialogue(plan: Plan): Dialogue {
         id: 'user',
         name,
         roles: plan.access.roles,
+        until: endDateOf(plan, name),
         first: wasInvited(name) ? [unchanged] : [],
       });
     },

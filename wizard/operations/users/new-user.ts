@@ -8,7 +8,10 @@ import { type Plan, type Role, rootUserAndRole, type User } from '../../plan/pla
 import { rolePresets } from '../../plan/presets.js';
 import { endDatesOf } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
+import { isAdopted } from '../../workspace/adoption.js';
 import type { Workspace } from '../../workspace.js';
+import { observeStore } from '../credentials/observe.js';
+import { invalidAnswerError } from './add.js';
 import { resolveRoles } from './own-role.js';
 
 export interface UserRequest {
@@ -46,14 +49,32 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
   return { ...request, permissions: preset.permissions };
 }
 
-/** Changes nothing. */
+/** The store does not reveal whether a user that Quorate did not create has a password. @throws WizardError `answer-refused` */
+async function refuseReplacedPassword(workspace: Workspace, names: readonly string[]): Promise<void> {
+  const observed = await observeStore(workspace, { users: names, roles: [] });
+  const wasAdopted = await isAdopted(workspace.dir);
+  const mayHavePassword = (name: string): boolean => {
+    const planned = workspace.plan.access.users.find((user) => user.name === name);
+    return planned === undefined || (wasAdopted && !planned.password);
+  };
+  const taken = names.find((name) => 'store' in observed && observed.store.users.has(name) && mayHavePassword(name));
+  if (taken === undefined) return;
+  throw invalidAnswerError(
+    `the store already has a user ${taken}, and the kit's password would replace any that it uses; nothing was changed`,
+    'choose another name, give its present password with --password-stdin, or replace it with --password',
+  );
+}
+
+/** Changes nothing. @param names all users who get such an entry */
 export async function describeNewUser(
   workspace: Workspace,
   request: UserRequest,
+  names: readonly string[] = [request.name],
 ): Promise<{ readonly user: User; readonly newRole: Role | undefined }> {
   const { name, application, until, isPermanent, password, longLived } = request;
   const { roles, newRole } = await resolveRoles(workspace, withUsualAccess(workspace.plan, request));
   const needsPassword = application !== undefined && applications[application].usesGateway === true;
+  if (needsPassword && password !== true) await refuseReplacedPassword(workspace, names);
   const user: User = {
     name,
     roles,

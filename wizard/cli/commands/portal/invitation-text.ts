@@ -65,7 +65,7 @@ export async function explainReach(terminal: Terminal, { url }: PortalEndpoint, 
   const port = httpsPortOf(new URL(url));
   if (isLoopback(host))
     terminal.say(
-      `The link works on this machine only. For others, set portal.host and each member's host in the plan to its address, and run ${command('apply')}`,
+      `The link works on this machine only. For others, set portal.host and each member's host in the plan to this machine's address, and run ${command('apply')}`,
     );
   else if (isRunning && (await currentTransport().socketFor(host, port)) !== undefined)
     terminal.warn(

@@ -9,7 +9,7 @@ import { requireUser } from '../../../operations/users/add.js';
 import { verifyKeyPossession } from '../../../operations/users/approve.js';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../portal/client/reload.js';
 import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/renew.js';
-import { kitFiles } from '../../../workspace/layout.js';
+import { kitFiles, kitFolder } from '../../../workspace/layout.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { runGuarded } from '../../guard.js';
@@ -43,7 +43,7 @@ export async function userRenewCommand(context: Context, given: Options<'user re
       `${given.name} gets certificates from the portal, and renews them with sh renew.sh in the kit's folder`,
       `${command('device list')} shows the last renewal; an expired kit needs a new invitation or sign-in`,
     );
-  const { name } = requireUser(plan, given.name);
+  const { name, application } = requireUser(plan, given.name);
   const request = resolveOptionalPath(given.request);
   if (request !== undefined) await verifyKeyPossession(dir, name, request);
   // Only this form of the command changes DIR.
@@ -51,7 +51,8 @@ export async function userRenewCommand(context: Context, given: Options<'user re
     renewCertificates(context, { names: [name], days: given.days }),
   );
   if (code !== exitCodes.done) return code;
-  terminal.say(`send ${join(dir, kitFiles(name).certificate)} to the user; the key stays the same`);
+  const renewed = application === undefined ? kitFiles(name).certificate : kitFolder(name);
+  terminal.say(`send ${join(dir, renewed)} to the user; the key stays the same`);
   return exitCodes.done;
 }
 
