@@ -50,6 +50,7 @@ export const phrases = bySynonym({
   'user list': 'users $, user show $',
   'user grant': 'user grant-role, user add-role',
   'user revoke': 'user revoke-role, user remove-role',
+  'user passwd': 'passwd, user password',
   'role list': 'roles $, role show $',
   'member list': 'members $, nodes $, member show $',
   'device list': 'devices $',
