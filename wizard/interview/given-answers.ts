@@ -29,15 +29,16 @@ const clusterField = (given: Given, ...path: readonly string[]): unknown =>
 
 function editAnswers(given: Given): Answers {
   const { san, dataDir, keyType } = given;
-  const { fields, accessFields } = Object.groupBy(assignmentsOf(given), (text) =>
-    parseAssignment(text).path[0] === 'access' ? 'accessFields' : 'fields',
-  );
+  const all = assignmentsOf(given);
+  const ofAccess = all.filter((text) => parseAssignment(text).path[0] === 'access');
+  const asAnswer = (texts: readonly string[]): string | undefined =>
+    texts.map(quoteShellIfNeeded).join(' ') || undefined;
   return definedAnswers({
     san: san?.join(' '),
     dataDir,
     keyType,
-    fields: fields?.map(quoteShellIfNeeded).join(' '),
-    accessFields: accessFields?.map(quoteShellIfNeeded).join(' '),
+    fields: asAnswer(all.filter((text) => !ofAccess.includes(text))),
+    accessFields: asAnswer(ofAccess),
   });
 }
 

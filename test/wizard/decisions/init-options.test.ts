@@ -182,7 +182,7 @@ const resumesWithEdits: Check = async (t, dir) => {
   t.regex((await run(t, dir, line)).stderr, /is up to date/);
   const served = new X509Certificate(readFileSync(join(dir, 'members/m1/etc/quorate/server.crt')));
   t.is(served.checkHost('lb'), 'lb');
-  t.is(Math.round((+served.validToDate - +served.validFromDate) / dayMs), 90);
+  t.is(Math.round((Date.parse(served.validTo) - Date.parse(served.validFrom)) / dayMs), 90);
 };
 
 const editsAnswersFile: Check = async (t, dir) => {
