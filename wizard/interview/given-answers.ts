@@ -55,7 +55,10 @@ function placementAnswers(given: Given): Answers {
   const { hosts = [], filesOnly = clusterField(given, 'filesOnly') === true, staticPods } = given;
   const run = staticPods ? 'static-pod' : clusterField(given, 'run');
   if (run === 'external')
-    throw usageError('init creates a new cluster', `for an existing one: ${command('adopt --help')}`);
+    throw usageError(
+      'init creates a new cluster',
+      `for an existing one: ${command('adopt --endpoints URL --cacert FILE --cert FILE --key FILE')}`,
+    );
   const servers = hosts.length === 0 ? {} : { servers: [...hosts, ...sshWords(given)].join(' ') };
   const format = run === 'static-pod' ? run : 'systemd';
   if (filesOnly) return { run: 'files', format, ...servers };
