@@ -11,3 +11,7 @@ export function setCommandRenderer(renderer: CommandRenderer): void {
 
 /** @example command('cert renew') // quorate cert renew --dir prod */
 export const command: CommandRenderer = (words) => render(words);
+
+/** A path as one word of a shell command. */
+export const shellWord = (path: string): string =>
+  /^[\w./:=@%+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;

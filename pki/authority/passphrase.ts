@@ -1,6 +1,7 @@
 // Checks passphrases and opens encrypted keys. They are written by key-encryption.ts, which is only loaded when it is
 // needed.
 import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { DerError, derTags, readChildren, readValue } from '../x509/der.js';
 import { isEncrypted, keyFromPem } from '../x509/keys.js';
@@ -43,7 +44,7 @@ export function loadPrivateKey(pem: string, where: string, passphrase?: string):
   } catch (cause) {
     // A wrong passphrase occasionally gives valid padding and then an invalid key, so all failures count as a wrong
     // passphrase.
-    const hint = `openssl pkey -noout -in ${where} tests it; if the right passphrase fails, the file is damaged`;
+    const hint = `openssl pkey -noout -in ${shellWord(where)} tests it; if the right passphrase fails, the file is damaged`;
     throw new PkiError('passphrase-wrong', `incorrect passphrase for ${where}`, { where, hint, cause });
   }
 }

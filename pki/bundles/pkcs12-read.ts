@@ -3,6 +3,7 @@
 
 import { createDecipheriv, createPrivateKey, type KeyObject, pbkdf2Sync } from 'node:crypto';
 import { type AsnType, Constructed, fromBER, Integer, ObjectIdentifier, OctetString, Primitive } from 'asn1js';
+import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { type Certificate, keyMatchesCertificate, parseCertificate } from '../x509/certificate.js';
 import { createLegacyDecipher } from './pkcs12-legacy.js';
@@ -93,7 +94,7 @@ function openSafe(safe: Value, source: Source): Value {
 function decrypt([algorithm, data]: readonly Value[], { where, password }: Source): Value {
   const decipher = createDecipher(algorithm, password ?? '');
   if (decipher === undefined) {
-    const hint = `convert it, and use ca.pem as certificate and key: openssl pkcs12 -legacy -in ${where} -out ca.pem`;
+    const hint = `convert it, and use ca.pem as certificate and key: openssl pkcs12 -legacy -in ${shellWord(where)} -out ca.pem`;
     throw new PkiError('key-unreadable', `${where} is encrypted with an unsupported algorithm, such as RC2`, {
       where,
       hint,

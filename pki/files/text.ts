@@ -2,6 +2,7 @@
 // guessing wrongly would silently change key prefixes, names and passphrases.
 
 import { isUtf8 } from 'node:buffer';
+import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 
 const utf16Marks = { fffe: 'utf-16le', feff: 'utf-16be' } as const;
@@ -33,7 +34,7 @@ export function decodeText(bytes: Buffer, where: string): string {
 
 /** Certificates and requests are read in DER, too. */
 export const derKeyHint = (where: string): string =>
-  `it is not PEM; convert DER with "openssl pkey -inform DER -in ${where} -out KEY", PKCS#12 (.pfx) with "openssl pkcs12 -nocerts -nodes -in ${where} -out KEY"`;
+  `it is not PEM; convert DER with "openssl pkey -inform DER -in ${shellWord(where)} -out KEY", PKCS#12 (.pfx) with "openssl pkcs12 -nocerts -nodes -in ${shellWord(where)} -out KEY"`;
 
 /** Latin letters in UTF-16 have a zero in every other byte. */
 const hasZeroInEachPair = (bytes: Buffer): boolean =>
@@ -70,7 +71,7 @@ function unreadable(where: string, what: string, encoding: string, cause?: unkno
   // The legacy encoding cannot be detected from the content.
   const guess =
     encoding === 'WINDOWS-1252' ? ' (the encoding is a guess; iconv -l lists others, such as SHIFT_JIS)' : '';
-  const hint = `save it as UTF-8${guess}: iconv -f ${encoding} -t UTF-8 ${where}`;
+  const hint = `save it as UTF-8${guess}: iconv -f ${encoding} -t UTF-8 ${shellWord(where)}`;
   return new PkiError('text-unreadable', `${where} ${what}`, { where, encoding, hint, cause });
 }
 

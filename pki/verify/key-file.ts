@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { modeOf, readBytes, readText } from '../files/read-files.js';
 import { type Certificate, keyPemMatches } from '../x509/certificate.js';
@@ -25,7 +26,7 @@ export async function keyPermissionFindings(path: string): Promise<Finding[]> {
   const mode = (await modeOf(path)) ?? 0;
   if (!(mode & 0o077)) return [];
   const message = `other users can read the key (mode ${mode.toString(8)})`;
-  return [warningFinding(path, 'key-exposed', message, `chmod 600 ${path}`)];
+  return [warningFinding(path, 'key-exposed', message, `chmod 600 ${shellWord(path)}`)];
 }
 
 /** Checks that only its owner can replace a file. */
@@ -33,11 +34,16 @@ export async function writableFindings(path: string): Promise<Finding[]> {
   const [own, folder] = await Promise.all([modeOf(path), modeOf(dirname(path))]);
   const findings: Finding[] = [];
   if ((own ?? 0) & 0o022) {
-    findings.push(warningFinding(path, 'file-writable', 'other users can write it', `chmod go-w ${path}`));
+    findings.push(warningFinding(path, 'file-writable', 'other users can write it', `chmod go-w ${shellWord(path)}`));
   }
   if ((folder ?? 0) & 0o022 && !((folder ?? 0) & 0o1000)) {
     findings.push(
-      warningFinding(path, 'file-writable', 'other users can write to its folder', `chmod go-w ${dirname(path)}`),
+      warningFinding(
+        path,
+        'file-writable',
+        'other users can write to its folder',
+        `chmod go-w ${shellWord(dirname(path))}`,
+      ),
     );
   }
   return findings;
@@ -68,22 +74,22 @@ export async function serverPemFindings(path: string, file: 'certificate' | 'key
   const code = file === 'authority' ? 'authority-skipped' : (`${file}-unreadable` as const);
   if (bytes.toString('hex', 0, 3) === 'efbbbf') {
     const message = `it begins with a byte-order mark, so servers find no ${what} in it`;
-    return [{ code, severity: 'error', message, path, hint: `sed -i '1s/^\\xef\\xbb\\xbf//' ${path}` }];
+    return [{ code, severity: 'error', message, path, hint: `sed -i '1s/^\\xef\\xbb\\xbf//' ${shellWord(path)}` }];
   }
   if (/^(fffe|feff)/.test(bytes.toString('hex', 0, 2))) {
-    const hint = `iconv -f UTF-16 -t UTF-8 ${path} >NEW && mv NEW ${path}`;
+    const hint = `iconv -f UTF-16 -t UTF-8 ${shellWord(path)} >NEW && mv NEW ${shellWord(path)}`;
     return [{ code, severity: 'error', message: 'it is text in UTF-16, which servers do not read', path, hint }];
   }
   const text = bytes.toString('latin1');
   const count = (pattern: RegExp): number => text.match(pattern)?.length ?? 0;
   if (count(blocks) > 0 && count(blocks) === count(begins)) return [];
   if (count(begins) > 0) {
-    const hint = `sed -E 's/^[[:space:]]+//; s/(-----)(-----BEGIN)/\\1\\n\\2/g' ${path} >NEW`;
+    const hint = `sed -E 's/^[[:space:]]+//; s/(-----)(-----BEGIN)/\\1\\n\\2/g' ${shellWord(path)} >NEW`;
     return [
       errorFinding(path, code, 'a BEGIN or END marker is not on a line of its own, so etcd skips that block', hint),
     ];
   }
   const convert = { certificate: 'openssl x509', key: 'openssl pkey' }[what];
-  const hint = `convert it with ${convert} -in ${path} -out NEW; PKCS#7 with openssl pkcs7 -print_certs`;
+  const hint = `convert it with ${convert} -in ${shellWord(path)} -out NEW; PKCS#7 with openssl pkcs7 -print_certs`;
   return [errorFinding(path, code, 'it is not PEM, the only form that etcd reads', hint)];
 }

@@ -1,5 +1,6 @@
 // Recognises certificates, revocation lists, keys and requests by their content, in any of the usual containers.
 
+import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { contextTag, DerError, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
 import { looksLikeRevocationList } from './fields.js';
@@ -39,7 +40,7 @@ export function parsePemItems(bytes: Buffer, wanted: PemReadOptions): PemItem[] 
   if (blocks.length > 0) return blocks.flatMap(unpack);
   const { code, where } = wanted;
   if (isPkcs12(bytes)) {
-    const hint = `take its certificates: openssl pkcs12 -nokeys -in ${where} -out NEW; its key: openssl pkcs12 -nocerts -nodes -in ${where} -out NEW`;
+    const hint = `take its certificates: openssl pkcs12 -nokeys -in ${shellWord(where)} -out NEW; its key: openssl pkcs12 -nocerts -nodes -in ${shellWord(where)} -out NEW`;
     throw new PkiError(code, `${where} is PKCS#12 (.pfx, .p12), not a certificate`, { where, hint });
   }
   return unpack({

@@ -1,4 +1,5 @@
 // Parses PEM (RFC 7468). Strict where it matters: there must be one block of the wanted type, with matching content.
+import { shellWord } from '../commands.js';
 import { PkiError, type PkiErrorCode } from '../errors.js';
 
 /** The expected PEM content, and the error code to throw otherwise. */
@@ -48,7 +49,11 @@ export function parsePemBlocks(bytes: Buffer, wanted: PemReadOptions): PemBlock[
   if (bytes[0] === 0x30) return [];
   if (isUtf16(bytes)) {
     const { where } = wanted;
-    refuse(wanted, 'is text in UTF-16', `iconv -f UTF-16 -t UTF-8 ${where} >NEW && mv NEW ${where}`);
+    refuse(
+      wanted,
+      'is text in UTF-16',
+      `iconv -f UTF-16 -t UTF-8 ${shellWord(where)} >NEW && mv NEW ${shellWord(where)}`,
+    );
   }
   // Base64 of a DER sequence with more than 127 octets starts with these letters.
   const bare = /^MI[A-Za-z0-9+/=\s]+$/.test(text);
@@ -80,7 +85,7 @@ export const isSingleLinePem = (text: string): boolean => /-----BEGIN [^\n]*----
 
 /** A shell command that restores the line breaks of a single-line PEM file. */
 export const rewrapPemCommand = (path: string): string =>
-  `sed -E 's/\\\\[nr]/ /g; s/"//g; s/ *(-----BEGIN [^-]+-----) */\\1\\n/g; s/ *(-----END [^-]+-----) */\\n\\1\\n/g' ${path} | fold -w 64 >NEW`;
+  `sed -E 's/\\\\[nr]/ /g; s/"//g; s/ *(-----BEGIN [^-]+-----) */\\1\\n/g; s/ *(-----END [^-]+-----) */\\n\\1\\n/g' ${shellWord(path)} | fold -w 64 >NEW`;
 
 const separately = (labels: string): string =>
   labels.includes('PRIVATE KEY')

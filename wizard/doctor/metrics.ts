@@ -1,4 +1,5 @@
 import { withTimeout } from '#cluster';
+import { quoteShellIfNeeded } from '#templates';
 import { fetchPage, type TlsCredentials } from '../client/pages.js';
 import { command } from '../errors/hints.js';
 import { formatMegabytes } from '../util/format.js';
@@ -93,7 +94,9 @@ export function quotaFindings({ endpoint, status }: MemberStatusResponse, figure
   }
   if (isFragmented(status)) {
     const what = `only ${formatMegabytes(dbSizeInUse)} of the ${formatMegabytes(dbSize)} of the database are in use`;
-    return [doctorWarningFinding('store-sparse', endpoint, what, `etcdctl defrag --endpoints ${endpoint}`)];
+    // etcdctl refuses --endpoints while a kit is loaded.
+    const hint = `ETCDCTL_ENDPOINTS=${quoteShellIfNeeded(endpoint)} etcdctl defrag`;
+    return [doctorWarningFinding('store-sparse', endpoint, what, hint)];
   }
   return [];
 }
