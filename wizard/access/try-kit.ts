@@ -1,4 +1,10 @@
-import { ClusterError, type EtcdClient, subtractIntervals } from '#cluster';
+import {
+  ClusterError,
+  type ConnectionFailure,
+  connectionFailuresOf,
+  type EtcdClient,
+  subtractIntervals,
+} from '#cluster';
 import { type EffectivePermissions, everyKey, readFirstKey, readRolePermissions } from '../client/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { formatKeyInterval, formatPermissions } from './format-keys.js';
@@ -66,9 +72,24 @@ export async function findSignInProblem(
   }
 }
 
-function noIdentity({ code, message, hint }: ClusterError, name: string): KitCheck {
-  const more = hint === undefined ? '' : `; ${hint}`;
-  switch (code) {
+const unreachable: readonly ConnectionFailure[] = ['refused', 'unresolved', 'no-route', 'timeout'];
+const rejected: readonly ConnectionFailure[] = ['client-rejected', 'client-expired', 'closed'];
+
+/** For the user of a kit, who can't read the servers' logs. */
+function describeFailure(error: ClusterError): string {
+  const { message, hint } = error;
+  const failures = connectionFailuresOf(error);
+  if (failures.includes('server-untrusted'))
+    return "this kit does not trust the servers' CA, which was probably replaced; renew the kit, or ask the administrator for a new one";
+  if (failures.some((failure) => rejected.includes(failure)))
+    return 'the cluster did not accept this certificate, so it has probably expired or your access has ended; ask the administrator';
+  if (failures.length > 0 && failures.every((failure) => unreachable.includes(failure)))
+    return `the cluster is unreachable (${message}); check your VPN, firewall or proxy, or ask the administrator whether it is running`;
+  return hint === undefined ? message : `${message}; ${hint}`;
+}
+
+function noIdentity(error: ClusterError, name: string): KitCheck {
+  switch (error.code) {
     case 'user-not-found':
       return failed(
         'identity',
@@ -80,7 +101,7 @@ function noIdentity({ code, message, hint }: ClusterError, name: string): KitChe
         `you are not signed in as ${quoteIfNeeded(name)}: the store sees a different user, or no user`,
       );
     default:
-      return failed('connection', `${message}${more}`);
+      return failed('connection', describeFailure(error));
   }
 }
 

@@ -20,12 +20,14 @@ import { type Health, ifReadable } from '../../operations/health/health.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { findProblems } from '../../operations/health/problems.js';
 import { applyPlanFiles } from '../../operations/plan-files.js';
+import type { KitFolder } from '../../operations/users/kit-folder.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
 import type { ConnectionOptions, Context } from '../command.js';
 import { printSkippedChecks, skippedSuffix } from '../skipped.js';
 import type { Terminal } from '../terminal.js';
+import { findOwnKit, kitStatus } from './kit-status.js';
 import { readWorkspace } from './plan-file.js';
 import {
   discoverOtherEndpoints,
@@ -44,6 +46,8 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (paths.length > 0) return doctorOfFiles(context, paths, given);
   if (given.etcdVersion !== undefined)
     throw usageError('--etcd-version is only for files', 'running members report their version');
+  const kit = await kitToExamine(context, given);
+  if (kit !== undefined) return kitStatus(context, kit, false);
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
@@ -55,6 +59,12 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (given.json === true) terminal.json(reportJson(report));
   else printReport(terminal, report);
   return conclude(terminal, report);
+}
+
+/** A kit's tests are not findings, so there is nothing to fix, and `status` has their JSON. */
+async function kitToExamine(context: Context, given: Options<'doctor'>): Promise<KitFolder | undefined> {
+  const { endpoints } = await resolveConnectionOptions(context, given);
+  return endpoints !== undefined || given.json === true || given.fix === true ? undefined : findOwnKit(context);
 }
 
 async function examine(context: Context, given: Options<'doctor'>): Promise<readonly DoctorFinding[]> {

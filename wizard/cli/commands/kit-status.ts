@@ -1,32 +1,36 @@
-// `quorate status` on a user's machine, which has a client kit and no plan.
+// `quorate status` and `doctor` on a user's machine, which has a client kit and no plan.
 
+import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathExists, readCertificate, readText } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { renewKitLine } from '#templates';
 import { testGrantedAccess } from '../../access/try-kit.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { clusterOfSettings } from '../../operations/portal/kit-name.js';
-import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
+import type { KitFolder } from '../../operations/users/kit-folder.js';
 import { formatTimestamp } from '../../util/format.js';
 import { planFile } from '../../workspace/layout.js';
 import type { Context } from '../command.js';
 import { connectWithKit, printKitChecks } from './kit-checks.js';
+import { findKitsBelow, readKitIfPresent } from './nearby-kits.js';
+import { nearbyPlanHint } from './plan-file.js';
 
-/** The kit in the folder that was named, or else the one that the shell has loaded, or that it is in. */
-export async function findOwnKit({ dir, hasDirOption, environment }: Context): Promise<KitFolder | undefined> {
+/** The kit in the folder that was named; or else the one that the shell has loaded, that it is in, or the only one nearby. */
+export async function findOwnKit(context: Context): Promise<KitFolder | undefined> {
+  const { dir, hasDirOption, environment, terminal } = context;
   if (await pathExists(join(dir, planFile))) return undefined;
-  const loaded = environment.ETCDCTL_CERT ? [dirname(environment.ETCDCTL_CERT)] : [];
-  const folders = hasDirOption || environment.QUORATE_DIR ? [dir] : [...loaded, process.cwd()];
-  for (const folder of folders) {
-    const kit = await findKit(folder).catch(() => undefined);
-    if (kit !== undefined && (await pathExists(kit.certificate))) return kit;
-  }
-  return undefined;
+  if (hasDirOption || environment.QUORATE_DIR) return readKitIfPresent(dir);
+  const loaded = environment.ETCDCTL_CERT ? await readKitIfPresent(dirname(environment.ETCDCTL_CERT)) : undefined;
+  const chosen = loaded ?? (await readKitIfPresent(process.cwd()));
+  if (chosen !== undefined || (await nearbyPlanHint(context)) !== undefined) return chosen;
+  // A script whose DIR is missing must not succeed because of a kit in another folder.
+  const kits = await findKitsBelow(terminal.isOnScreen ? [process.cwd(), homedir()] : [process.cwd()]);
+  return kits.length === 1 ? kits[0] : undefined;
 }
 
 async function renewalHint({ folder }: KitFolder): Promise<string> {
-  const script = join(folder, 'renew.sh');
-  return (await pathExists(script)) ? `sh ${quoteShellIfNeeded(script)}` : 'ask the administrator for a renewed kit';
+  if (!(await pathExists(join(folder, 'renew.sh')))) return 'ask the administrator for a renewed kit';
+  return renewKitLine('once', process.platform === 'win32' ? 'powershell' : 'sh', folder);
 }
 
 /** Exit code 1 if the kit does not work. */
@@ -36,15 +40,17 @@ export async function kitStatus(context: Context, kit: KitFolder, asJson: boolea
   const cluster = clusterOfSettings(await readText(join(folder, `${name}.env`)));
   const { notAfter } = await readCertificate(kit.certificate);
   const hasExpired = notAfter <= now();
-  if (!asJson) {
-    const validity = `${hasExpired ? 'expired' : 'is valid until'} ${formatTimestamp(notAfter.toISOString())} UTC`;
-    terminal.result(`${name} on ${cluster || 'the cluster'}, with the kit in ${terminal.path(folder)}`);
-    terminal.result(`the certificate ${validity}`);
-  }
-  if (hasExpired) terminal.hint(await renewalHint(kit));
+  if (!asJson) terminal.result(`${name} on ${cluster || 'the cluster'}, with the kit in ${terminal.path(folder)}`);
   const client = await connectWithKit(context, kit);
   const { checks } = await testGrantedAccess(client, name, signal).finally(() => client.close());
+  const works = checks.every(({ outcome }) => outcome !== 'failed');
   if (asJson) terminal.json({ name, cluster, folder, notAfter, trials: checks });
-  else printKitChecks(terminal, checks);
-  return checks.some(({ outcome }) => outcome === 'failed') ? exitCodes.failed : exitCodes.done;
+  else {
+    const validity = `${hasExpired ? 'expired' : 'is valid until'} ${formatTimestamp(notAfter.toISOString())} UTC`;
+    // A certificate that fails may have been revoked, so it is not called valid.
+    if (works || hasExpired) terminal.result(`the certificate ${validity}`);
+    printKitChecks(terminal, checks);
+  }
+  if (hasExpired) terminal.hint(await renewalHint(kit));
+  return works ? exitCodes.done : exitCodes.failed;
 }

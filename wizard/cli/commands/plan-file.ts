@@ -1,9 +1,10 @@
 import { readdir } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { modeOf, pathExists, readTextIfPresent } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { command, commandOn } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, standalonePlan } from '../../plan/plan.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
@@ -13,6 +14,7 @@ import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { type Context, defaultDir } from '../command.js';
 import { printPlanFinding } from '../report.js';
+import { findKitsBelow } from './nearby-kits.js';
 import { noteOtherKit } from './other-kit.js';
 
 interface ReadOptions {
@@ -93,9 +95,20 @@ export async function nearbyPlanHint({
   return `${hasDirOption ? 'use' : 'add'} ${options.slice(0, 3).join(' or ')}, which has a plan`;
 }
 
+/** For a user who has kits instead of a plan. */
+async function nearbyKitHint({ hasDirOption, environment, terminal }: Context): Promise<string | undefined> {
+  if (hasDirOption || environment.QUORATE_DIR) return undefined;
+  const kits = await findKitsBelow([process.cwd(), homedir()]);
+  const lines = kits.slice(0, 3).map(({ folder }) => commandOn(terminal.path(folder), 'status'));
+  return lines.length === 0
+    ? undefined
+    : `--dir selects an administrator's plan; to test your client kit: ${lines.join(' or ')}`;
+}
+
 async function missing(context: Context): Promise<WizardError> {
   const hint =
     (await nearbyPlanHint(context)) ??
+    (await nearbyKitHint(context)) ??
     `${command('init')} creates one; --dir or QUORATE_DIR selects another folder; ${command('pull')} fetches that of a shared cluster`;
   return new WizardError('plan-missing', `there is no plan at ${join(context.dir, planFile)}`, { hint });
 }

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
-import { kitLoginLine, quoteShell, quoteShellIfNeeded } from '#templates';
+import { kitLoginLine, kitPreamble, quoteShell, quoteShellIfNeeded } from '#templates';
 import { removeKitLookup } from '../../artifacts/kit-location.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { WizardError } from '../../errors/errors.js';
@@ -40,7 +40,7 @@ export async function findKit(folder: string): Promise<KitFolder> {
   if (settings.includes('\r')) throw windowsLines(join(folder, environment));
   const unexpected = removeKitLookup(removeRelocation(settings, name))
     .split('\n')
-    .find((line) => !settingLine.test(line) && line !== kitLoginLine(name));
+    .find((line) => !settingLine.test(line) && line !== kitLoginLine(name) && !kitPreamble.includes(line));
   if (unexpected !== undefined)
     throw tampered(`${join(folder, environment)} has an unexpected line: ${quoteValue(unexpected)}`);
   const [, endpoints = ''] = /^export ETCDCTL_ENDPOINTS='?([^'\n]*)'?$/m.exec(settings) ?? [];
@@ -76,7 +76,7 @@ export async function installKitKey(
   const given = keyFile === undefined ? undefined : await readText(keyFile);
   const { key: state, certificate: found } = await readExistingKeyPair({ certificate, key: keyFile ?? key });
   if (state === 'absent') {
-    const hint = `quorate user kit ${folder} --key ${name}.key, the file created by quorate user request`;
+    const hint = `quorate user kit ${quoteShellIfNeeded(folder)} --key ${name}.key, the file created by quorate user request`;
     throw new WizardError('files-refused', `the private key is missing in ${folder}`, { hint });
   }
   if (state !== 'matches') {

@@ -10,7 +10,7 @@ import {
   readBytes,
   writeNewFile,
 } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { loadKitLine, quoteShellIfNeeded } from '#templates';
 import { testKit } from '../../../access/try-kit.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
@@ -38,7 +38,7 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   if (given.json === true) terminal.json({ name, folder, trials });
   else printKitChecks(terminal, trials);
   if (trials.some(({ outcome }) => outcome === 'failed')) return exitCodes.failed;
-  terminal.say(`next: . ${quoteShellIfNeeded(join(folder, `${name}.env`))}`);
+  terminal.say(`next: ${loadKitLine(folder, name)}`);
   return exitCodes.done;
 }
 
