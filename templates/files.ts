@@ -5,6 +5,8 @@ export type TemplateFile =
   | 'kit/renew.sh'
   | 'kit/renew-kit.ps1'
   | 'kit/join.sh'
+  | 'kit/setup.sh'
+  | 'kit/setup.ps1'
   | 'web/portal.css'
   | `host/${string}.sh`
   | `browser/${string}.js`;

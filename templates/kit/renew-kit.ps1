@@ -8,6 +8,8 @@
 #   -Portal ADDRESS   the portal has moved to this address
 param([switch]$Daily, [switch]$Stop, [switch]$IfDue, [string]$Reload, [string]$Portal)
 $ErrorActionPreference = 'Stop'
+# One line instead of PowerShell's report with the source code.
+trap { [Console]::Error.WriteLine("error: $($_.Exception.Message)"); exit 1 }
 Set-Location -LiteralPath $PSScriptRoot
 [Environment]::CurrentDirectory = $PSScriptRoot
 $utf8 = New-Object Text.UTF8Encoding $false
@@ -64,10 +66,11 @@ function Test-Address($address) { $address -cmatch '^https://[\w.:\[\]/-]+(#[\w-
 
 # TLS need not be verified, since the portal signs its response.
 function Invoke-Portal($path, $fields) {
-  $curl = @(Get-Command curl -CommandType Application)[0].Source
+  $curl = @(Get-Command curl -CommandType Application -ErrorAction Ignore)[0].Source
+  if (-not $curl) { throw 'this machine lacks curl; install that, and try again' }
   $form = ($fields.GetEnumerator() | ForEach-Object { $_.Key + '=' + [Uri]::EscapeDataString($_.Value) }) -join '&'
-  $lines = @(& $curl -gsSk --max-time 60 --max-filesize 1000000 -d "$form&" -w '\n%{http_code}' "$url$path")
-  if ($LASTEXITCODE -ne 0) { throw "the portal $url does not answer" }
+  $lines = @(& $curl -gsk --max-time 60 --max-filesize 1000000 -d "$form&" -w '\n%{http_code}' "$url$path")
+  if ($LASTEXITCODE -ne 0) { throw "the portal $url does not respond (curl's exit code is $LASTEXITCODE); check your VPN or firewall, or ask the administrator whether it is running" }
   $body = @($lines | Select-Object -SkipLast 1 | Where-Object { $_ })
   if ($lines[-1] -ne '200') { throw "the portal did not renew the certificate: $($body -replace '\p{C}')" }
   $body

@@ -21,6 +21,13 @@ warn() { echo "warning: $1" >&2; }
 
 has() { command -v "$1" >/dev/null 2>&1; }
 
+quote() {
+  case $1 in
+    *[!A-Za-z0-9_./-]*) printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;;
+    *) printf %s "$1" ;;
+  esac
+}
+
 name=
 for file in *.env; do [ ! -f "./${file%.env}.key" ] || name=${file%.env}; done
 [ -n "$name" ] || fail "$PWD is not a client kit"
@@ -204,7 +211,7 @@ write_crontab() {
 }
 
 install_cron() {
-  has crontab || fail "cron is not installed; install it, or run this every hour: sh $PWD/renew.sh --if-due"
+  has crontab || fail "cron is not installed; install it, or run this every hour: sh $(quote "$PWD/renew.sh") --if-due"
   # cron can't start a job on request, so the job runs every minute until it has been observed.
   write_crontab '*'
   trap 'rm -rf .first-run; write_crontab $((${job##*-} % 60))' EXIT
@@ -232,7 +239,11 @@ read_address() {
 request() {
   file=$1
   shift
-  status=$(curl -gsS --max-time 60 --max-filesize 1000000 -X POST -o "$file" -w '%{http_code}' "$@") || exit
+  status=$(curl -gsS --max-time 60 --max-filesize 1000000 -X POST -o "$file" -w '%{http_code}' "$@" 2>"$work/error") || {
+    code=$?
+    reason=$(sed 's/^curl: ([0-9]*) //; q' "$work/error")
+    fail "the portal $url does not respond ($reason); check your VPN or firewall, or ask the administrator whether it is running" "$code"
+  }
   [ "$status" = 200 ] || fail "the portal did not renew the certificate ($status): $(head -c 500 "$file" | tr -d '\000-\037')" 22
 }
 
@@ -348,6 +359,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+for tool in curl openssl; do has "$tool" || fail "this machine lacks $tool; install that, and try again" 127; done
 used_address=$address
 read_address "$address"
 finish_key_replacement

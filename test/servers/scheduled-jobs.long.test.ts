@@ -72,7 +72,7 @@ withSchedulers.serial('one pasted line and the code read a key, and set up a kit
   const tools =
     'mkdir bin && ln -s /usr/bin/* bin/ && rm -f bin/node* bin/quorate && ln -sf ~/etcdctl bin/ && PATH=$PWD/bin';
   const screen = await logIn(`${tools} && printf '${code}\\n\\n' | script -qec ${quoteShell(terminal)} /dev/null`);
-  t.regex(screen, /^\/app\/first\s+connected to demo as ann\s.*timer .* renews this kit from now on/ms);
+  t.regex(screen, /timer .* renews this kit from now on.*^\/app\/first\s+connected to demo as ann\s/ms);
 
   const serial = (): Promise<string> => logIn('openssl x509 -noout -serial -in demo-ann-*/ann.crt');
   const first = await serial();

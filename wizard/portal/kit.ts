@@ -1,8 +1,19 @@
-import { type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand, templateFile } from '#templates';
+import {
+  etcdctlSources,
+  type Kit,
+  kitEnvironment,
+  kitPowerShell,
+  kitReadme,
+  kitTestCommand,
+  quotePowerShell,
+  templateFile,
+} from '#templates';
 import { readableExample } from '../access/example.js';
 import { formatPermissions } from '../access/format-keys.js';
+import { addRelocation } from '../artifacts/kit-relocation.js';
 import type { EffectivePermissions } from '../client/permissions.js';
 import { portalLink } from '../operations/portal/contact.js';
+import { withShellVariables } from '../operations/portal/script.js';
 import type { DeviceKeyType } from './device-keys.js';
 import type { PortalFiles } from './files.js';
 
@@ -54,11 +65,35 @@ export function renderKitFiles(
   const texts = {
     ...(renews && renewal),
     'portal.url': `${portalLink(contact, '/')}\n`,
-    [`${name}.env`]: kitEnvironment(kit),
+    [`${name}.env`]: kitEnvironment(kit, []),
     [`${name}.ps1`]: kitPowerShell(kit),
     'README.md': kitReadme(kit),
   };
-  return { texts, example: kitTestCommand(example) };
+  return {
+    texts,
+    setupFiles: renderSetupFiles(kit),
+    example: kitTestCommand(example),
+    powerShellExample: kitTestCommand(example, 'powershell'),
+  };
+}
+
+function renderSetupFiles(kit: Kit): Readonly<Record<string, string>> {
+  const { user: name, cluster, example } = kit;
+  const forSh = { name, cluster, example: kitTestCommand(example), ...etcdctlSources };
+  const forPowerShell = {
+    name,
+    cluster,
+    example: kitTestCommand(example, 'powershell'),
+    releases: etcdctlSources.releases,
+  };
+  const variables = Object.entries(forPowerShell).map(
+    ([variable, value]) => `$${variable} = ${quotePowerShell(value)}\n`,
+  );
+  return {
+    [`${name}.env`]: addRelocation(kitEnvironment(kit), name),
+    '.setup.ps1': variables.join('') + templateFile('kit/setup.ps1'),
+    '.setup.sh': withShellVariables(templateFile('kit/setup.sh'), forSh),
+  };
 }
 
 export const renewalScripts = () => ({

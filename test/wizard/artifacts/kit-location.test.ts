@@ -3,7 +3,8 @@ import { cpSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
-import { addKitLookup, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
+import { kitCheck, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
+import { addRelocation } from '../../../wizard/artifacts/kit-relocation.js';
 import { packedKitFolderName } from '../../../wizard/operations/portal/kit-name.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
@@ -16,10 +17,6 @@ const settings = kitEnvironment({
   caFile: 'ca.crt',
   certificateFile: 'ann.crt',
   keyFile: 'ann.key',
-  environmentFile: 'ann.env',
-  keyIsElsewhere: false,
-  permissions: [],
-  isRoot: false,
 });
 
 for (const shell of ['bash', 'zsh', 'dash', 'fish'])
@@ -28,7 +25,7 @@ for (const shell of ['bash', 'zsh', 'dash', 'fish'])
     const folder = join(home, "kit's $copy");
     mkdirSync(folder);
     for (const file of ['ca.crt', 'ann.crt']) writeFileSync(join(folder, file), '');
-    writeFileSync(join(folder, 'ann.env'), addKitLookup(settings));
+    writeFileSync(join(folder, 'ann.env'), addRelocation(settings, 'ann'));
     const run = (cwd: string, line: string) =>
       spawnSync(shell, [shell === 'fish' ? '-c' : '-euc', `${line} && printenv ETCDCTL_CERT`], {
         cwd,
@@ -46,8 +43,13 @@ for (const shell of ['bash', 'zsh', 'dash', 'fish'])
   });
 
 test('only the unchanged lines of the lookup are exempt from validation', (t) => {
-  t.is(removeKitLookup(addKitLookup(settings)), settings);
-  t.regex(removeKitLookup(addKitLookup(settings).replace('pwd', 'whoami')), /whoami/);
+  // As the page of release 0.5.0 wrote it.
+  const released = `export QUORATE_KIT="$PWD"
+! command -v declare >/dev/null || eval 'QUORATE_KIT=$(CDPATH= cd -- "$(dirname -- "\${BASH_SOURCE:-$0}")" >/dev/null && test -f ca.crt && pwd) || QUORATE_KIT=$PWD'
+export ETCDCTL_CERT="$QUORATE_KIT"/ann.crt
+${kitCheck}`;
+  t.is(removeKitLookup(released), 'export ETCDCTL_CERT="$PWD"/ann.crt\n');
+  t.regex(removeKitLookup(released.replace('pwd', 'whoami')), /whoami/);
 });
 
 for (const shell of ['bash', 'zsh', 'dash', 'fish'])

@@ -54,7 +54,7 @@ for (const engine of enginesOr('etcd')) {
       const folder = pageKitFolder(portal, lines);
       await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
       const { stdout, stderr } = await runPageLines(portal, lines);
-      t.regex(stdout, /^\/app\/first\n+connected to demo as ann\nrenewed ann\.crt/m, stderr);
+      t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
       t.true(await writes({ name: 'ann', folder }));
       t.deepEqual(keyTypesIn(folder), ['secp384r1']);
       const elsewhere = await shell(`bash -c '. ${folder}/ann.env && test -f "$ETCDCTL_CERT"'`);
@@ -89,15 +89,17 @@ const ways: Readonly<Record<string, Install>> = {
     const pane = openPane(t, `cd ${quoteShell(home)} && '${process.execPath}' '${main}' join '${link}'`);
     await pane.shows(/Enter the code/);
     answer(pane, code);
-    t.regex(await pane.shows(/Renew it automatically\?/), new RegExp(`connected to demo as ${name}`));
+    await pane.shows(/Renew it automatically\?/);
     answer(pane, 'n');
-    const [, lines = ''] = /next:\s+(.*\n.*)/.exec(await pane.shows(/ended with 0/)) ?? [];
+    const screen = await pane.shows(/ended with 0/);
+    t.regex(screen, new RegExp(`connected to demo as ${name}`));
+    const [, lines = ''] = /next:\s+(.*\n.*)/.exec(screen) ?? [];
     return (await shell(lines)).stdout;
   },
   async curl(t, { home }, { terminal, code, name }) {
     const environment = { HOME: home, LINE: terminal };
     const { stdout } = await shell(`cd && printf '${code}\\nn\\n' | script -qec "$LINE" /dev/null`, environment);
-    t.regex(stdout, new RegExp(`^/app/\\w+\\s+connected to demo as ${name}\\s.*Renew it automatically`, 'ms'));
+    t.regex(stdout, new RegExp(`Renew it automatically.*^/app/\\w+\\s+connected to demo as ${name}\\s`, 'ms'));
     const [line] = /cd .+ && \. \S+/.exec(stdout) ?? [];
     return (await shell(`${line} && etcdctl get --prefix /app/`, environment)).stdout;
   },
@@ -111,7 +113,8 @@ for (const [way, install] of Object.entries(ways))
       const name = `kim-${way}`;
       const home = join(portals.first.home, `${way}'s R&D`);
       mkdirSync(home);
-      const folders = () => readdirSync(home).flatMap((each) => (each === 'Downloads' ? [] : join(home, each)));
+      const folders = () =>
+        readdirSync(home).flatMap((each) => (['Downloads', 'Library'].includes(each) ? [] : join(home, each)));
       const joinOne = async (key: keyof typeof portals): Promise<string[]> => {
         const output = await install(t, { ...portals[key], home }, await portals[key].invite(name));
         t.regex(output, new RegExp(`^/app/${key}$`, 'm'));
@@ -139,15 +142,10 @@ judge('chromium', 'pwsh', 'etcdctl').serial(
     const { second: portal } = await twoPortals(t);
     const page = await enter(await browserWindow(t), await portal.invite('win'));
     const folder = pageKitFolder(portal, await download(page, portal));
-    // The script's last line needs the Task Scheduler.
-    const lines = (await page.textContent('[data-lines=powershell]'))?.replace(
-      '.setup.ps1 -Raw |',
-      ".setup.ps1 -Raw | % { $$_ -replace '.* -Daily' } |",
-    );
-    const LINES = `${lines}\ncd /; . ${folder}/win.ps1; etcdctl get /app/second\n${lines}`;
-    const { stdout, stderr } = await shell('pwsh -NoProfile -Command "$LINES"', { HOME: portal.home, LINES });
-    t.is(stdout, '/app/second\n\nconnected to demo as win\n/app/second\n1\n', stderr);
-    t.regex(stderr, /Expand-Archive/, 'without the download, the lines stop before the test');
+    const lines = await page.textContent('[data-lines=powershell]');
+    const LINES = `${lines}\ncd /; . ${folder}/win.ps1; etcdctl get /app/second`;
+    const { stdout, stderr } = await runPageLines(portal, 'pwsh -NoProfile -Command "$LINES"', { LINES });
+    t.regex(stdout, /renews this kit.*\n\/app\/second\n\nconnected to demo as win\n\/app\/second\n1\n$/s, stderr);
   },
 );
 

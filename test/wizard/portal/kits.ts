@@ -3,11 +3,14 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Download } from 'playwright-core';
+import { quoteShell } from '#templates';
 import { isAllowed } from '../../support/etcdctl.js';
 import type { TestCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
 import { type ShellResult, shell } from '../../support/shell.js';
+import { eventually } from '../../support/wait.js';
 import type { TestPortal as AnyPortal } from './portal.js';
+import { pathWithSchedulers } from './scheduler-stand-ins.js';
 
 type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;
 
@@ -49,7 +52,21 @@ export const writes = (kit: Kit): Promise<boolean> => isAllowed({ kit }, 'put', 
 
 export const isRejected = async (kit: Kit): Promise<boolean> => !(await writes(kit));
 
-export const renews = async ({ folder }: Kit): Promise<boolean> => !(await shell(`sh ${folder}/renew.sh`)).failed;
+export const runRenewal = ({ folder }: Kit): Promise<ShellResult> => shell(`sh ${quoteShell(folder)}/renew.sh`);
+
+/** The status 400 is for a user without a role. The script of the first release prints curl's message. */
+const refusal = /the certificate \(40[13]\)|\(400\): .*is not renewed|returned error: 40[13]/;
+
+/** Whether the portal renews a kit, or refuses to. @throws for any other failure, such as a portal that is down */
+export async function renews(kit: Kit): Promise<boolean> {
+  const { failed, stderr } = await runRenewal(kit);
+  assert(!failed || refusal.test(stderr), `the renewal of ${kit.name} failed without a refusal: ${stderr}`);
+  return !failed;
+}
+
+/** Waits for a portal that has to reconnect to the store. */
+export const untilRenewed = (kit: Kit): Promise<boolean> =>
+  eventually(`${kit.name} renews`, async () => !(await runRenewal(kit)).failed || undefined);
 
 /** The status of a request with the certificate of a kit. */
 export async function statusOf({ folder, name }: Kit, url: string, method = 'GET'): Promise<string> {
@@ -108,7 +125,7 @@ export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(jo
 
 /** The folder that the lines of the last page install the kit in. */
 export const pageKitFolder = ({ home }: TestPortal, lines: string): string =>
-  join(home, /\. ~\/(\S+)\/\.setup\.sh$/.exec(lines)?.[1] ?? '');
+  join(home, /\. ~\/(\S+)\/\S+\.env$/.exec(lines)?.[1] ?? '');
 
 /** Like a browser, never overwrites an earlier download. */
 export async function saveDownload({ home }: TestPortal, download: Download): Promise<void> {
@@ -116,15 +133,13 @@ export async function saveDownload({ home }: TestPortal, download: Download): Pr
   await download.saveAs(existsSync(path) ? path.replace(/\.zip$/, ' (1).zip') : path);
 }
 
-/** Runs the line that the last page shows, but renews only once: test/servers/scheduled-jobs.long.test.ts installs the timer. */
-export function runPageLines(
-  { home }: TestPortal,
+/** Runs a line of the last page, with a stand-in for the scheduler. */
+export const runPageLines = (
+  { home, cluster }: TestPortal,
   lines: string,
   environment: NodeJS.ProcessEnv = {},
-): Promise<ShellResult> {
-  const once = lines.replace(/\. (\S+)$/, "grep -q 'renew.sh --daily' $1 && sed -i 's/ --daily//' $1 && . $1");
-  return shell(once, { HOME: home, ...environment });
-}
+): Promise<ShellResult> =>
+  shell(lines, { HOME: home, PATH: pathWithSchedulers(cluster.at('../schedulers')), ...environment });
 
 /** Runs a command that has to succeed with `--json`. */
 export async function jsonOf<Result = Record<string, Record<string, unknown>[]>>(

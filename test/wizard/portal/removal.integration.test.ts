@@ -5,8 +5,7 @@ import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
-import { eventually } from '../../support/wait.js';
-import { done, isRejected, joined, renews, snapshotOf, statusOf, writes } from './kits.js';
+import { done, isRejected, joined, renews, snapshotOf, statusOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
 const deleteLine = (cluster: TestCluster, name: string): void =>
@@ -40,7 +39,7 @@ for (const engine of enginesOr('etcd')) {
     t.false((await auth.userGet('pat')).includes('root'), 'the role of the earlier pat');
     await t.throwsAsync(auth.authenticate('pat', password));
 
-    await eventually('the portal has reconnected, and renews', async () => (await renews(eve)) || undefined);
+    await untilRenewed(eve);
     t.true(await writes(eve));
     t.regex(await done(t, cluster, 'user', 'remove', 'rob', '--yes'), /^revoked [\da-f]{32}$/m);
     for (const old of [dan, rob]) {

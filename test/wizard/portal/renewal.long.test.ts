@@ -12,7 +12,7 @@ import { shell } from '../../support/shell.js';
 import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
-import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, writes } from './kits.js';
+import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
 function lockoutsOf({ dir, at }: TestCluster) {
@@ -62,7 +62,7 @@ for (const engine of enginesOr('etcd')) {
     await done(t, cluster, 'cert', 'rotate-ca', '--finish');
     for (const kit of [ann, bob, old]) t.true(await writes(kit), kit.name);
     t.true(await isRejected(late));
-    await eventually('the portal has reconnected, and renews', async () => (await renews(late)) || undefined);
+    await untilRenewed(late);
     t.true(await writes(late));
   });
 }

@@ -92,7 +92,7 @@ for (const engine of enginesOr('etcd'))
       const lines = (await page.textContent('[data-lines=sh]')) ?? '';
       const ann = { name: 'ann', folder: pageKitFolder(here, lines) };
       const { stdout, stderr } = await runPageLines(here, lines);
-      t.regex(stdout, /^\/app\/first\n+connected to demo as ann\nrenewed ann\.crt/m, stderr);
+      t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
       t.true(await writes(ann));
 
       await admin.getByRole('link', { name: 'History' }).click();

@@ -19,7 +19,20 @@ import { enginesOr } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { portalHere } from './here.js';
-import { done, fails, fileOf, isRejected, joined, jsonOf, type Kit, renews, snapshotOf, writes } from './kits.js';
+import {
+  done,
+  fails,
+  fileOf,
+  isRejected,
+  joined,
+  jsonOf,
+  type Kit,
+  renews,
+  runRenewal,
+  snapshotOf,
+  untilRenewed,
+  writes,
+} from './kits.js';
 import { runningPortal } from './portal.js';
 
 const tools = ['etcdctl', 'curl', 'openssl'];
@@ -195,7 +208,7 @@ for (const engine of enginesOr('etcd'))
 
       for (const kit of [laptop, stolen, tablet, earlier]) t.false(await renews(kit));
       t.deepEqual(await Promise.all([laptop, stolen, tablet, earlier].map(isRejected)), [true, true, true, true]);
-      await eventually('the portal has reconnected', async () => (await renews(desktop)) || undefined);
+      await untilRenewed(desktop);
       t.true(await writes(desktop));
       const joining = ({ link, code }: Record<string, unknown> = {}, folder = join(home, 'unused')) =>
         quorate(['join', String(link), '--code-env', 'CODE', '--out', folder], '', { CODE: String(code) });
@@ -235,7 +248,10 @@ judge(...tools).test(
         await done(t, cluster, 'apply'),
       ) ?? [];
     t.is(names, 'old');
-    await eventually('the portal has its new certificate', async () => !(await renews(old)) || undefined);
+    await eventually(
+      'the portal has its new certificate',
+      async () => /pinned public key/.test((await runRenewal(old)).stderr) || undefined,
+    );
     t.true(await renews(ann));
     t.is(readFileSync(join(ann.folder, 'portal.url'), 'utf8'), `${portal.url}/\n`);
     const upgrade = await shell(`cd ${old.folder} && ${line}`, { CURL_CA_BUNDLE: certificate });

@@ -11,7 +11,7 @@ import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { enginesOfRow } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
-import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, writes } from './kits.js';
+import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
@@ -117,7 +117,7 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries())
         t.false(await renews(leo));
         await restore();
         t.false(await writes(leo), 'an old snapshot does not bring a leaver back');
-        await eventually('tia renews', async () => (await renews(tia)) || undefined);
+        await untilRenewed(tia);
       },
     );
 

@@ -11,31 +11,41 @@ const curlPin = ({ pin }: Pick<PortalAddress, 'pin'>): string =>
 export const curlOptions = (target: Pick<PortalAddress, 'pin'>): string =>
   target.pin === undefined ? '-sS' : `-sSk --pinnedpubkey ${quoteShell(curlPin(target))}`;
 
-/** Does the same as `quorate join`. @param path where it sends the code or token, and the public key */
-export function joinScript(
+/** How often a user is asked for the code. The portal allows more tries, so that the command can be repeated. */
+export const maxTypedCodes = 3;
+
+/** Defines variables after the first line of a shell script. */
+export function withShellVariables(script: string, values: Readonly<Record<string, string>>): string {
+  const variables = Object.entries(values).map(([name, value]) => `${name}=${quoteShell(value)}`);
+  return script.replace('\n', () => `\n${variables.join(' ')}\n`);
+}
+
+/** Does the same as `quorate join`. @param path below which it sends the code or token, and the public key */
+export const joinScript = (
   target: PortalAddress,
   { cluster, curve }: Readonly<Record<'cluster' | 'curve', string>>,
   path: string,
   credential: 'code' | 'token',
-): string {
-  const values = {
+): string =>
+  withShellVariables(templateFile('kit/join.sh'), {
+    portal: target.url,
     url: target.url + path,
     pin: curlPin(target),
     credential,
+    tries: String(maxTypedCodes),
     cluster,
     curve,
     suffix: kitFolderSuffix(target.url),
-  };
-  const variables = Object.entries(values)
-    .map(([name, value]) => `${name}=${quoteShell(value)}`)
-    .join(' ');
-  return templateFile('kit/join.sh').replace('\n', () => `\n${variables}\n`);
-}
+  });
+
+/** With -f, so that an error page is not run as a script. */
+const downloadCommand = (target: PortalAddress, path: string): string =>
+  `curl ${curlOptions(target).replace('-', '-f')} ${quoteShellIfNeeded(target.url + path)}`;
 
 /** Run in the folder of a kit of the first release, this replaces its script and renews it. */
 export const scriptUpgradeCommand = (target: PortalAddress): string =>
-  `curl -f ${curlOptions(target)} ${quoteShellIfNeeded(`${target.url}/renew/script`)} -o renew.sh && sh renew.sh --portal ${quoteShell(portalLink(target, '/'))}`;
+  `${downloadCommand(target, '/renew/script')} -o renew.sh && sh renew.sh --portal ${quoteShell(portalLink(target, '/'))}`;
 
 /** Accepts an invitation on a machine without Quorate. */
 export const joinCommandLine = (portal: PortalAddress, id: string): string =>
-  `curl ${curlOptions(portal)} ${portal.url}/join/${id}/script | sh`;
+  `${downloadCommand(portal, `/join/${id}/script`)} | sh`;

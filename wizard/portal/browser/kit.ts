@@ -1,8 +1,7 @@
 // The key and the client kit. The private key is created here, and only put into the downloaded file.
 
 import { strToU8, zipSync } from 'fflate';
-import { addKitLookup } from '../../artifacts/kit-location.js';
-import { installLines, setupScripts } from './install-lines.js';
+import { installLines, loadLines, markSetupScript } from './install-lines.js';
 import { requireElement, setElementText, setListItems } from './page.js';
 
 /** In PEM. */
@@ -14,7 +13,7 @@ export interface KeyPair {
 export interface Kit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
-  readonly example: string;
+  readonly setupFiles: Readonly<Record<string, string>>;
   readonly access?: readonly string[];
 }
 
@@ -43,7 +42,7 @@ export function deviceName(): string {
 
 /** Offers the kit as a file, and shows the commands that install it. */
 export function presentKit(
-  { name, files, example, access = [] }: Kit,
+  { name, files, setupFiles, access = [] }: Kit,
   { privateKey, publicKey }: KeyPair,
 ): HTMLAnchorElement {
   const { cluster = '', suffix = '' } = requireElement('#done').dataset;
@@ -54,27 +53,25 @@ export function presentKit(
     .replace(/-----.*|[^a-z\d]/gi, '')
     .slice(-6)
     .toLowerCase();
-  const zip = `${folder}-${keyId}.zip`;
-  const settings = addKitLookup(files[`${name}.env`] ?? '');
-  const download = { cluster, name, folder, zip, example };
-  const all = Object.entries({
-    ...files,
-    ...setupScripts(download),
-    [`${name}.env`]: settings,
-    [`${name}.key`]: privateKey,
-  });
+  const archive = `${folder}-${keyId}`;
+  const download = { name, folder, archive };
+  const setup = Object.entries(setupFiles).map(([file, text]) => [
+    file,
+    file.startsWith('.setup.') ? markSetupScript(text, download) : text,
+  ]);
+  // The scripts are last, so that they are missing from a partly unpacked folder.
+  const all = Object.entries<string>({ ...files, [`${name}.key`]: privateKey, ...Object.fromEntries(setup) });
   // Unix, with modes: only their user can read the files.
   const options = { os: 3, attrs: 0o100600 << 16 };
   const zipped = zipSync(
-    Object.fromEntries(all.map(([file, text]) => [`${folder}/${file}`, [strToU8(text), options]])),
+    Object.fromEntries(all.map(([file, text]) => [`${archive}/${file}`, [strToU8(text), options]])),
   );
   const link = requireElement<HTMLAnchorElement>('[data-file]');
-  link.download = zip;
+  link.download = `${archive}.zip`;
   link.textContent = link.download;
   link.href = URL.createObjectURL(new Blob([zipped as Uint8Array<ArrayBuffer>], { type: 'application/zip' }));
   for (const [shell, lines] of Object.entries(installLines(download))) setElementText(`[data-lines=${shell}]`, lines);
-  setElementText('[data-load]', `source ~/${folder}/${name}.env`);
-  setElementText('[data-load-powershell]', `cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`);
+  for (const [shell, line] of Object.entries(loadLines(download))) setElementText(`[data-load=${shell}]`, line);
   setListItems('[data-granted]', access);
   requireElement<HTMLDetailsElement>(navigator.userAgent.includes('Windows') ? '#powershell' : '#sh').open = true;
   return link;

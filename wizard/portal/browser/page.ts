@@ -31,7 +31,7 @@ export function showError(error: unknown): void {
   const message = error instanceof Error ? error.message : String(error);
   setElementText(
     '#problem',
-    error instanceof TypeError ? 'The portal does not answer. Try again in a moment.' : message,
+    error instanceof TypeError ? 'The portal does not respond: check your VPN or firewall, and try again.' : message,
   );
 }
 

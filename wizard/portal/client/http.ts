@@ -6,6 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
 import { readAtMost } from '../../util/input.js';
+import { refusalHeader } from '../errors.js';
 import { proxyOptionsFor } from '../proxy.js';
 
 const timeoutMs = 30_000;
@@ -22,6 +23,7 @@ interface Call extends Pick<RequestOptions, 'cert' | 'key' | 'signal'> {
 export interface RawResponse {
   readonly status: number;
   readonly body: string;
+  readonly refusal: string | undefined;
 }
 
 /** Sends a request after verifying the portal's TLS key against the pin in the link. */
@@ -42,13 +44,18 @@ export function sendPortalRequest(
     };
     const fail = (cause: Error): void => {
       const why = timeout.aborted ? `no response in ${timeoutMs / 1000} seconds` : cause.message;
-      const details = { url, hint: isRunningHint, cause };
+      const details = { url, hint: `check your VPN or firewall, or ${isRunningHint}`, cause };
       const isOwn = cause instanceof WizardError || signal?.aborted;
       reject(isOwn ? cause : new WizardError('not-running', `the portal ${url} does not answer: ${why}`, details));
     };
     const sent = request(url + path, options, (response) => {
       readAtMost(response, maxResponseBytes, () => new Error('the response is too large')).then(
-        (bytes) => resolve({ status: response.statusCode ?? 0, body: bytes.toString() }),
+        (bytes) =>
+          resolve({
+            status: response.statusCode ?? 0,
+            body: bytes.toString(),
+            refusal: response.headers[refusalHeader]?.toString(),
+          }),
         fail,
       );
     });
@@ -95,9 +102,9 @@ export async function requestPortalJson<Result>(
   signal?: AbortSignal,
 ): Promise<Result> {
   const received = await sendPortalRequest(target, { path, body, signal });
-  const { status } = received;
+  const { status, refusal } = received;
   const result = parseResponse<Result>(target, received);
   if (status === 200) return result;
   const code = status === 403 ? 'not-invited' : status === 503 || status === 429 ? 'busy' : 'usage';
-  throw new WizardError(code, result.error ?? `the portal answered with ${status}`);
+  throw new WizardError(code, result.error ?? `the portal answered with ${status}`, { refusal });
 }

@@ -145,13 +145,28 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
       signal,
     );
     if ('files' in joined) {
-      await writeKit(folder, name, joined.files);
+      await writeKit(folder, name, joined);
       await rename(keyPath, join(folder, `${name}.key`));
       return joined;
     }
     if (!told) options.waiting(joined.waiting);
     await delay(pollMs, undefined, { signal });
   }
+}
+
+/**
+ * The kit of a used invitation, if it is the one in the folder. Writes nothing, because it may have been renewed since.
+ * @throws WizardError `not-invited` if the invitation was used for another key
+ */
+export async function confirmJoinedKit(options: Omit<JoinOptions, 'device' | 'waiting'>): Promise<JoinedKit> {
+  const { name, folder, target, id, proof, signal } = options;
+  if (!(await hasOwnKit(folder, name, target)))
+    throw new WizardError('not-invited', 'this invitation was used already', {
+      hint: 'run this in the same folder as before, or ask the administrator for a new invitation',
+    });
+  await checkFolder(folder, name, target);
+  const key = publicPem(await readPrivateKey(join(folder, `${name}.key`)));
+  return requestPortalJson(target, `/join/${id}/certificate`, { ...proof, key }, signal);
 }
 
 /** Exchanges a job's OIDC token for a kit. @param folderOf chooses its folder */
@@ -163,17 +178,18 @@ export async function joinAsJob(
 ): Promise<JoinedKit> {
   const key = await generateDeviceKey(target, signal);
   const kit: JoinedKit = await requestPortalJson(target, '/jobs/certificate', { token, key: publicPem(key) }, signal);
-  const { name, files } = kit;
+  const { name } = kit;
   const folder = folderOf(name);
   await checkFolder(folder, name, target);
   await ensureFolder(folder);
   await refusePlantedFiles([folder]);
   await replaceFile(join(folder, `${name}.key`), keyToPem(key), privateMode);
-  await writeKit(folder, name, files);
+  await writeKit(folder, name, kit);
   return kit;
 }
 
-async function writeKit(folder: string, name: string, files: Readonly<Record<string, string>>): Promise<void> {
+async function writeKit(folder: string, name: string, kit: JoinedKit): Promise<void> {
+  const files = { ...kit.files, ...kit.setupFiles };
   const missing = ['portal.url', 'ca.crt', `${name}.env`, `${name}.crt`].find((file) => files[file] === undefined);
   if (missing !== undefined) throw new WizardError('files-refused', `the portal did not send ${missing}`);
   for (const file of kitFilesOf(name)) {

@@ -20,6 +20,7 @@ import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, parsePortalAddress, portalLink } from '../../operations/portal/contact.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
 import { type DeviceKeyType, isDeviceKeyType } from '../device-keys.js';
+import { caReplacedText } from '../errors.js';
 import { renewalScripts } from '../kit.js';
 import {
   type KitUpdate,
@@ -166,8 +167,11 @@ function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: Ra
   if (status === 401)
     throw new WizardError('signed-out', said, { hint: `quorate join '${portalLink(target, '/')}' ${out}` });
   if (status !== 403) throw new WizardError('not-running', `the portal did not renew it: ${said}`);
-  const what =
-    'the portal does not renew this certificate: it has expired, was revoked, or its user is not in the store';
+  const why =
+    received.refusal === 'ca-replaced'
+      ? caReplacedText
+      : 'it has expired, was revoked, or its user is not in the store';
+  const what = `the portal does not renew this certificate: ${why}`;
   const hint = `ask the administrator for a new invitation (quorate invite ${quoteShellIfNeeded(name)}), and join with ${out}`;
   throw new WizardError('not-invited', what, { hint });
 }

@@ -45,8 +45,14 @@ export interface EnrolmentOffer {
 export interface JoinedKit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
+  /**
+   * The setup scripts, and a NAME.env that replaces the one in `files`: `quorate join` up to 0.5.0 refuses its commands.
+   * Portals up to that release send neither this nor `powerShellExample`.
+   */
+  readonly setupFiles?: Readonly<Record<string, string>>;
   /** A command that works with this access. */
   readonly example: string;
+  readonly powerShellExample?: string;
   /** The permissions and their end dates. Portals before 0.3.0 do not send them. */
   readonly access?: readonly string[];
 }
@@ -106,7 +112,11 @@ interface Transition {
 async function requireAccess(context: PortalContext, name: string): Promise<UserPermissions> {
   const permissions = await readUserPermissions(context, name, userRemovedError);
   if (permissions.endedAt === undefined) return permissions;
-  throw new EnrolmentError(`${name} has no role`, describeLostAccess(permissions), 'ask the administrator for a role');
+  throw invitationEndedError(
+    `${name} has no role`,
+    describeLostAccess(permissions),
+    'ask the administrator for a role',
+  );
 }
 
 /** Issues the first certificate of a device, for an admission of any method. */
@@ -196,11 +206,11 @@ export class Enrolment {
     const { files } = context;
     const access = await requireAccess(context, name);
     const holder = { name, ...access, renews: minutes === undefined, portalKeyType: portalKeyTypeFor(key) };
-    const { texts, example } = renderKitFiles(files, holder);
+    const { texts, ...setup } = renderKitFiles(files, holder);
     return {
       name,
       files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts },
-      example,
+      ...setup,
       access: describeAccess(access),
     };
   }

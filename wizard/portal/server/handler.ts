@@ -11,6 +11,7 @@ import { WizardError } from '../../errors/errors.js';
 import { withoutCaller } from '../../errors/hints.js';
 import { basePathOf } from '../../operations/portal/contact.js';
 import { readAtMost } from '../../util/input.js';
+import { refusalHeader } from '../errors.js';
 import { contentSecurityPolicy, errorPage } from './pages.js';
 import type { Portal } from './portal.js';
 import { RateLimit, TooManyRequestsError } from './rate-limit.js';
@@ -172,6 +173,8 @@ export class RequestHandler {
     const isForBrowser =
       message.method === 'POST' ? message.headers.accept?.includes('text/html') : path !== '/healthz';
     if (isForBrowser) return { ...htmlResponse(errorPage(files, words, name === 'POST /people' ? path : '/')), status };
-    return isJson(message) ? jsonResponse({ error: words }, status) : textResponse(`${words}\n`, status);
+    const response = isJson(message) ? jsonResponse({ error: words }, status) : textResponse(`${words}\n`, status);
+    const refusal = error instanceof WizardError ? error.details.refusal : undefined;
+    return typeof refusal === 'string' ? { ...response, headers: { [refusalHeader]: refusal } } : response;
   }
 }

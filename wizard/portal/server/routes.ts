@@ -65,10 +65,18 @@ async function archive(files: Readonly<Record<string, string>>, prefix = ''): Pr
   return { type: 'application/x-tar', body: await buffer(streamTar(entries)) };
 }
 
-/** The kit without its key. `.example` is the command with which join.sh tests it. */
+/** The kit without its key. `.example` is the command with which the join.sh of 0.5.0 tests it. */
 async function joinedArchive(joined: JoinResult): Promise<PortalResponse> {
-  if (!('waiting' in joined)) return archive({ ...joined.files, '.example': joined.example }, `${joined.name}/`);
+  if (!('waiting' in joined))
+    return archive({ ...joined.files, ...joined.setupFiles, '.example': joined.example }, `${joined.name}/`);
   return textResponse(`An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`, 202);
+}
+
+/** For join.sh: the invitation's state and user on the first line, and then the text to show. */
+async function offerAsText({ portal, id, body }: PortalRequest): Promise<PortalResponse> {
+  const { used, name, cluster, access } = await portal.enrolment.enter(id, z.string().parse(body.code));
+  const shown = [`you get access to ${cluster} as ${name}:`, ...access.map((line) => `  ${line}`)];
+  return textResponse(`${used ? 'used' : 'open'} ${name}\n${shown.join('\n')}\n`);
 }
 
 const join = ({ portal, id, body }: PortalRequest): Promise<JoinResult> =>
@@ -142,16 +150,17 @@ export const routes: Routes = {
   'GET /join.js': () => script('join'),
   'GET /admin.js': () => script('admin'),
   'GET /join/*': ({ portal, id }) => htmlResponse(joinPage(portal.files, { id })),
-  'GET /join/*/script': ({ portal, id }) => joinScriptResponse(portal.files, `/join/${id}/kit`, 'code'),
+  'GET /join/*/script': ({ portal, id }) => joinScriptResponse(portal.files, `/join/${id}`, 'code'),
   'POST /join/*/code': async ({ portal, id, body }) =>
     jsonResponse(await portal.enrolment.enter(id, z.string().parse(body.code))),
+  'POST /join/*/offer': offerAsText,
   'POST /join/*/certificate': async (request) => jsonResponse(await join(request)),
   'POST /join/*/kit': async (request) => joinedArchive(await join(request)),
   'GET /request': async ({ portal }) =>
     htmlResponse(await portal.requestPage.get(portal.now(), () => requestPage(portal), portal.files)),
   'POST /request': askForAccess,
   [`POST ${roleRequestPath}`]: askForRole,
-  'GET /jobs/script': ({ portal }) => joinScriptResponse(portal.files, '/jobs/kit', 'token'),
+  'GET /jobs/script': ({ portal }) => joinScriptResponse(portal.files, '/jobs', 'token'),
   'POST /jobs/certificate': async (request) => jsonResponse(await exchangeToken(request)),
   'POST /jobs/kit': async (request) => joinedArchive(await exchangeToken(request)),
   // Kits of the first release write this response over their certificate.

@@ -1,5 +1,6 @@
 // The portal's HTTPS server, and its periodic work.
 
+import { constants } from 'node:crypto';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
@@ -56,7 +57,12 @@ const listen = (server: Server, { host, port }: ListenAddress): Promise<void> =>
     });
   });
 
-const materialOf = ({ server, trust }: PortalFiles) => ({ ...server, ca: trust });
+/** `setSecureContext` resets the options that it is not given, so they belong here. */
+const materialOf = ({ server, trust }: PortalFiles) => ({
+  ...server,
+  ca: trust,
+  secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+});
 
 /**
  * Runs `work` now and at intervals, never twice at once, and logs each new failure.

@@ -5,9 +5,11 @@ import { WizardError } from '../../../errors/errors.js';
 import { command, withoutCaller } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../operations/portal/contact.js';
+import { maxTypedCodes } from '../../../operations/portal/script.js';
 import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
 import {
   chooseKitFolder,
+  confirmJoinedKit,
   hasPendingKey,
   joinAsJob,
   joinCluster,
@@ -20,7 +22,14 @@ import { pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readSecret } from '../../secret-input.js';
-import { explainMissingClient, explainRenewal, firstCommands, offerRenewal, testConnection } from './joined.js';
+import {
+  explainMissingClient,
+  explainRenewal,
+  firstCommands,
+  offerRenewal,
+  testConnection,
+  warnOfMissingTools,
+} from './joined.js';
 
 /** Certificates are backdated by this much, to allow for clock skew. */
 const maxClockMinutes = 5;
@@ -30,29 +39,30 @@ const isWindows = process.platform === 'win32';
 type OpenedInvitation = EnrolmentOffer & { readonly id: string };
 
 export async function joinCommand(context: Context, given: Options<'join'>): Promise<void> {
-  const { terminal } = context;
+  const { terminal, signal } = context;
   const target = parseLink(given.link);
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
 
-  const offer = await openInvitation(context, given, target);
-  const { name, cluster, access } = offer;
   const isGuided = isRunByPerson(context, given);
+  await warnOfMissingTools(terminal);
+  const offer = await openInvitation(context, given, target);
+  const { id, ticket, name, cluster, access } = offer;
   const folder = resolve(given.out ?? (isGuided ? await chooseKitFolder(cluster, name, target) : name));
-  if (offer.used === true && !(await hasPendingKey(folder, name)))
-    throw new WizardError('not-invited', 'this invitation was used already', {
-      hint: 'ask the administrator for a new invitation',
-    });
+  const isRepeated = offer.used === true && !(await hasPendingKey(folder, name));
+  const installed = isRepeated
+    ? await confirmJoinedKit({ target, id, proof: { ticket }, name, folder, signal })
+    : undefined;
   printOffer(context, offer);
   warnOfWrongClock(context, offer);
-
-  const kit = await fetchKit(context, given, target, offer, folder);
-  const connected = await testConnection(context, folder, cluster);
-  if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
-  else terminal.result(folder);
+  const kit = installed ?? (await fetchKit(context, given, target, offer, folder));
+  await settle(folder);
+  if (given.json !== true) terminal.result(folder);
 
   const validity = pluralize(offer.days, 'day');
   const isRenewable = offer.renewable !== false;
   const scheduling = isGuided && isRenewable ? await offerRenewal(context, folder, validity) : 'not-tried';
+  const connected = await testConnection(context, folder, cluster);
+  if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
   terminal.done(`${scheduling === 'scheduled' ? 'it renews automatically' : `valid for ${validity}`}; next:`);
   terminal.sayCommands(firstCommands(kit, folder));
   await explainMissingClient(terminal);
@@ -98,7 +108,6 @@ async function fetchKit(
   const replaces = await pathExists(join(folder, `${name}.crt`));
   const earlierDevice = await readDeviceId(folder, name);
   const kit = await joinCluster({ target, id, proof: { ticket }, name, device, folder, signal, waiting });
-  await settle(folder);
   if (replaces) terminal.say('replaced your earlier kit');
   if (earlierDevice !== undefined && earlierDevice !== (await readDeviceId(folder, name))) {
     terminal.warn('copies of the earlier kit keep working and renewing, unless its device is revoked');
@@ -143,8 +152,6 @@ async function joinWithToken(
   terminal.sayCommands(firstCommands(kit, folder));
 }
 
-const maxTypedCodes = 3;
-
 /** Asks again for a code that was mistyped at the prompt. */
 async function openInvitation(
   context: Context,
@@ -157,8 +164,9 @@ async function openInvitation(
     try {
       return { ...(await submitInvitationCode(target, id, code)), id };
     } catch (error) {
-      const isRejected = error instanceof WizardError && error.code === 'not-invited';
-      if (!isRejected || !isTyped || attempt === maxTypedCodes) throw error;
+      const mayBeTypo =
+        error instanceof WizardError && error.code === 'not-invited' && error.details.refusal !== 'ended';
+      if (!mayBeTypo || !isTyped || attempt === maxTypedCodes) throw error;
       context.terminal.warn(error.message);
     }
   }

@@ -16,6 +16,15 @@ import type { Terminal } from '../../terminal.js';
 const isWindows = process.platform === 'win32';
 const shell = isWindows ? 'powershell' : 'sh';
 
+/** Only a warning, because `quorate user renew` works without them. */
+export async function warnOfMissingTools(terminal: Terminal): Promise<void> {
+  const missing: string[] = [];
+  for (const tool of isWindows ? ['curl.exe'] : ['curl', 'openssl'])
+    if ((await findInPath(tool)) === undefined) missing.push(tool);
+  if (missing.length > 0)
+    terminal.warn(`this machine lacks ${missing.join(' and ')}; install that for automatic renewal`);
+}
+
 /** A failure is only a warning: the kit is complete, and may be meant for another network. */
 export async function testConnection({ terminal, signal }: Context, folder: string, cluster: string): Promise<boolean> {
   const { name, endpoints, ca, certificate, key } = await findKit(folder);
@@ -42,8 +51,8 @@ export async function offerRenewal(
   return 'failed';
 }
 
-export const firstCommands = ({ name, example }: JoinedKit, folder: string): string =>
-  `${loadKitLine(folder, name, shell)}\n${example}`;
+export const firstCommands = ({ name, example, powerShellExample = example }: JoinedKit, folder: string): string =>
+  `${loadKitLine(folder, name, shell)}\n${isWindows ? powerShellExample : example}`;
 
 export async function explainMissingClient(terminal: Terminal): Promise<void> {
   if ((await findInPath(isWindows ? 'etcdctl.exe' : 'etcdctl')) !== undefined) return;
