@@ -29,15 +29,16 @@ const clusterField = (given: Given, ...path: readonly string[]): unknown =>
 
 function editAnswers(given: Given): Answers {
   const { san, dataDir, keyType } = given;
-  const { fields, accessFields } = Object.groupBy(assignmentsOf(given), (text) =>
-    parseAssignment(text).path[0] === 'access' ? 'accessFields' : 'fields',
-  );
+  const all = assignmentsOf(given);
+  const ofAccess = all.filter((text) => parseAssignment(text).path[0] === 'access');
+  const asAnswer = (texts: readonly string[]): string | undefined =>
+    texts.map(quoteShellIfNeeded).join(' ') || undefined;
   return definedAnswers({
     san: san?.join(' '),
     dataDir,
     keyType,
-    fields: fields?.map(quoteShellIfNeeded).join(' '),
-    accessFields: accessFields?.map(quoteShellIfNeeded).join(' '),
+    fields: asAnswer(all.filter((text) => !ofAccess.includes(text))),
+    accessFields: asAnswer(ofAccess),
   });
 }
 
@@ -54,7 +55,10 @@ function placementAnswers(given: Given): Answers {
   const { hosts = [], filesOnly = clusterField(given, 'filesOnly') === true, staticPods } = given;
   const run = staticPods ? 'static-pod' : clusterField(given, 'run');
   if (run === 'external')
-    throw usageError('init creates a new cluster', `for an existing one: ${command('adopt --help')}`);
+    throw usageError(
+      'init creates a new cluster',
+      `for an existing one: ${command('adopt --endpoints URL --cacert FILE --cert FILE --key FILE')}`,
+    );
   const servers = hosts.length === 0 ? {} : { servers: [...hosts, ...sshWords(given)].join(' ') };
   const format = run === 'static-pod' ? run : 'systemd';
   if (filesOnly) return { run: 'files', format, ...servers };
