@@ -6,33 +6,46 @@ import { releaseWords } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { suggestUpkeep } from '../cli/commands/next-lines.js';
 import { confirm } from '../cli/prompts/ask.js';
+import { runsLocally } from '../cli/prompts/offers.js';
 import { withRootClient } from '../client/client.js';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
+import { isBackgroundPortalAlive } from '../operations/portal/background.js';
+import { startPortal } from '../operations/portal/start.js';
 import { firstExpiryDay, scheduleRenewal } from '../operations/timer/renewal.js';
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../operations/timer/timer.js';
 import type { ReleaseOptions } from '../packaging/release.js';
-import { hasHostUpkeep, type Plan, serviceName } from '../plan/plan.js';
+import { isLoopback } from '../plan/address.js';
+import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { openWorkspace } from '../workspace.js';
-import { printConnectionSettings } from './connection-settings.js';
+import { pointToApplicationKits, printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
 
-export function printInstallInstructions({ terminal, dir }: Context, plan: Plan, release: ReleaseOptions = {}): void {
+export function printInstallInstructions(context: Context, plan: Plan, release: ReleaseOptions = {}): void {
+  const { terminal, dir } = context;
+  pointToApplicationKits(context, plan);
   const { intro, lines } = runtimeFor(plan).texts.firstStart(dir, releaseWords(release));
   terminal.say(intro);
   terminal.snippet(lines.map((line) => terminal.typed(line)));
 }
 
-const suggestInvitation = ({ terminal }: Context): void => terminal.next('invite a colleague', command('invite NAME'));
+function suggestInvitation({ terminal }: Context, plan: Plan): void {
+  const isPrivate = runsLocally(plan) && plan.members.every(({ host }) => isLoopback(host));
+  const who = isPrivate ? 'a user of this machine (for others, set it up with --listen)' : 'a colleague';
+  terminal.next(`invite ${who}`, command('invite NAME'));
+}
 
-export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
+/** @param portal to start with the members */
+export async function startOnThisMachine(context: Context, plan: Plan, portal?: PortalSettings): Promise<void> {
   const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
-  const started = await startLocalCluster(openWorkspace(context, plan));
+  const workspace = openWorkspace(context, plan);
+  const started = await startLocalCluster(workspace);
+  if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
   await printConnectionSettings(context, plan);
-  suggestInvitation(context);
+  suggestInvitation(context, plan);
   await suggestUpkeep(context, plan, started);
   context.terminal.next('stop it', command('down'));
 }
@@ -81,7 +94,7 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
       `(umask 077; tar -czf ~/${archive} -C ${parent} ${folder})`,
     );
   }
-  suggestInvitation(context);
+  suggestInvitation(context, plan);
 }
 
 /** @param options of `quorate deploy` @param asks whether to offer another attempt after a failure */
