@@ -4,8 +4,8 @@ import { findPlan } from '../cli/commands/plan-file.js';
 import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
+import { warnOfOrphans } from '../operations/apply/scoped/up.js';
 import type { Plan } from '../plan/plan.js';
-import { describeOrphans, findOrphans } from '../runtime/local/orphans.js';
 import { answersFromOptions, refuseMixtures } from './given-answers.js';
 
 /** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
@@ -16,13 +16,6 @@ function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: bo
     'there is no terminal to ask on, so nothing was changed',
     hasAnswers ? 'add --yes' : `${command('init --yes')} ${what}`,
   );
-}
-
-async function warnOfOrphans({ terminal, dir }: Context): Promise<void> {
-  const orphans = await findOrphans(dir);
-  if (orphans.length === 0) return;
-  terminal.warn(`${dir} was deleted, but its cluster still runs and holds its ports: ${describeOrphans(orphans)}`);
-  terminal.hint(`to stop only these: kill ${orphans.map(({ identity }) => identity.pid).join(' ')}`);
 }
 
 /** `quorate init`, and `quorate` alone. */

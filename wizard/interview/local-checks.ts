@@ -7,8 +7,8 @@ import { command } from '../errors/hints.js';
 import { isIpAddress, isLoopback } from '../plan/address.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { listenAddressOf } from '../plan/portal-listen.js';
-import { localDataFolder } from '../runtime/local/launch.js';
 import { probePort } from '../runtime/ports.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import { resolveHost } from '../runtime/ssh/survey.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
 
@@ -39,10 +39,11 @@ async function checkDataFolder(folder: string): Promise<void> {
 
 /** @throws WizardError `host-unfit` */
 export async function checkLocalMembers(plan: Plan, dir: string): Promise<void> {
+  const { inPlace } = runtimeFor(plan).driver;
   for (const member of plan.members) {
     await checkHostName(member);
-    if ((member.dataDir ?? plan.cluster.dataDir) !== undefined)
-      await checkDataFolder(localDataFolder(plan, member, dir));
+    if (inPlace !== undefined && (member.dataDir ?? plan.cluster.dataDir) !== undefined)
+      await checkDataFolder(inPlace.folder(member, dir));
   }
 }
 

@@ -5,6 +5,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { isLoopback, urlHost } from '../../plan/address.js';
 import { localPorts, type Member, type Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { isAdopted } from '../../workspace/adoption.js';
@@ -25,7 +26,7 @@ import { diagnoseUnresponsive, readStopReason, stopReasonTexts } from './member-
 import { logPath, readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
 
-const localTexts = (): RuntimeTexts => ({
+const localTexts = ({ members }: Plan): RuntimeTexts => ({
   start: command('up'),
   afterMove: command('up --detach'),
   startRestored: command('up --detach'),
@@ -34,7 +35,9 @@ const localTexts = (): RuntimeTexts => ({
   addToStore: () => `${command('up --detach')} && ${command('bootstrap')}`,
   deliver: () => undefined,
   whenUploaded: '',
-  reachability: ['the members listen on this machine only: the control plane has to run here, too'],
+  reachability: members.some(({ host }) => !isLoopback(host))
+    ? []
+    : ['the members listen on this machine only: the control plane has to run here, too'],
   firstStart: () => ({ intro: 'next, to start it:', lines: [command('up --detach')] }),
   adoption: (dir) => [
     `to manage the members with ${command('up')} afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`,
@@ -50,7 +53,9 @@ function layoutOf(plan: Plan): MemberLayout {
   return {
     servesKubernetes: false,
     sharesAddresses: true,
-    nextMember: () => ({ address: `127.0.0.1:${localPorts(plan.members.length).clientPort}` }),
+    nextMember: () => ({
+      address: `${urlHost(plan.members[0]?.host ?? '127.0.0.1')}:${localPorts(plan.members.length).clientPort}`,
+    }),
     machines: ['localhost'],
     hasMemberFiles: true,
     settings: (member, dir) => localSettings(plan, member, dir),
@@ -148,7 +153,7 @@ function driverOf(plan: Plan): MemberDriver {
 export const localRuntime = (plan: Plan): Runtime => ({
   layout: layoutOf(plan),
   driver: driverOf(plan),
-  texts: localTexts(),
+  texts: localTexts(plan),
 });
 
 /** Refuses to restore into a folder with data. @param isInDir whether it is in DIR/data, which the hint then moves as a whole */

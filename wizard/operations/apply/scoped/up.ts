@@ -3,6 +3,7 @@
 import type { Plan } from '../../../plan/plan.js';
 import type { StartedMember } from '../../../runtime/local/member-process.js';
 import { stopAllMembers } from '../../../runtime/local/member-process.js';
+import { describeOrphans, findOrphans } from '../../../runtime/local/orphans.js';
 import type { MemberFault } from '../../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
 import type { Session } from '../../../workspace/session.js';
@@ -80,4 +81,12 @@ function summary(
 export async function stopCluster({ dir, report }: Session): Promise<readonly string[]> {
   if (await stopBackgroundPortal(dir)) report.done('stopped the portal');
   return stopAllMembers(dir);
+}
+
+/** For a DIR whose earlier cluster was deleted without `quorate down`. */
+export async function warnOfOrphans({ dir, report }: Session): Promise<void> {
+  const orphans = await findOrphans(dir);
+  if (orphans.length === 0) return;
+  report.warn(`${dir} was deleted, but its cluster still runs and holds its ports: ${describeOrphans(orphans)}`);
+  report.hint(`to stop only these: kill ${orphans.map(({ identity }) => identity.pid).join(' ')}`);
 }
