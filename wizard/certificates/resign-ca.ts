@@ -1,5 +1,6 @@
 // Shell lines that sign a root certificate again. Its key and subject stay, so the certificates below it remain valid.
 
+import { dayMs } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 
 export interface RootCaPaths {
@@ -17,5 +18,8 @@ function signAgainLine({ certificate, key = 'CA-KEY' }: RootCaPaths, options: st
 
 export const extendCaLine = (ca: RootCaPaths, out: string): string => signAgainLine(ca, `-days ${extensionDays}`, out);
 
-export const addKeyUsageLine = (ca: RootCaPaths, out: string): string =>
-  `echo keyUsage=critical,keyCertSign,cRLSign | ${signAgainLine(ca, '-preserve_dates -extfile /dev/stdin', out)}`;
+/** Keeps the expiry to within a day. The openssl of macOS is LibreSSL, which lacks -preserve_dates. */
+export function addKeyUsageLine(ca: RootCaPaths, out: string, notAfter: Date): string {
+  const days = Math.max(1, Math.ceil((notAfter.getTime() - Date.now()) / dayMs));
+  return `echo keyUsage=critical,keyCertSign,cRLSign | ${signAgainLine(ca, `-days ${days} -extfile /dev/stdin`, out)}`;
+}

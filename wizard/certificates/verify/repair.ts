@@ -168,7 +168,7 @@ export async function withKeyUsageHint(findings: readonly Finding[], ca: string)
   const [authority, ...others] = await readCertificates(ca);
   if (others.length > 0 || !isRoot(authority)) return [...findings];
   const out = 'ca-with-usage.crt';
-  const line = addKeyUsageLine({ certificate: ca, key: await findCaKey(ca) }, out);
+  const line = addKeyUsageLine({ certificate: ca, key: await findCaKey(ca) }, out, authority.notAfter);
   const hint = `sign it again with the same key, and give ${out} to such clients: ${line}`;
   return findings.map((each) => (each.code === 'authority-without-usage' ? { ...each, hint } : each));
 }

@@ -226,4 +226,6 @@ serial("the hints for a user's own certificate files work in a folder with a spa
   await paste(`${create} && chmod 666 ca.key`, session);
   const report = await paste('quorate cert verify "$PWD"', session);
   t.is(await paste(`${found(/(chmod 600 .*)/, report)} && stat -c %a ca.key`, session), '600\n');
+  await paste(found(/(echo keyUsage.* -days 400 .*)/, report), session);
+  t.regex(await paste('openssl x509 -in ca-with-usage.crt -noout -ext keyUsage', session), /Certificate Sign/);
 });
