@@ -1,4 +1,4 @@
-import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
@@ -8,6 +8,7 @@ import { temporaryFolder } from '../support/folders.js';
 import { OpensslCa } from '../support/openssl-ca.js';
 import { main } from '../support/quorate.js';
 import { openPane } from '../support/tmux.js';
+import { readPlan } from '../wizard/decisions/fixtures.js';
 import { eventually } from './node.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import type { Server } from './servers.js';
@@ -150,10 +151,25 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
   t.regex(await admin.done('deploy'), /: up to date\n/);
 });
 
+serial('an invitation works without a takeover, through a portal that runs with DIR', async (t) => {
+  const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
+  t.regex(invited.stderr, /links do not work yet.*quorate portal --detach/);
+  const { terminal, code } = JSON.parse(invited.stdout);
+  await admin.done('portal', '--detach');
+  t.teardown(async () => void (await admin.quorate('down')));
+  await first.run(`cd /root; export QUORATE_CODE=${code}; ${terminal}`);
+  t.is(await first.run('cd /root/kim; . ./kim.env; /etc/etcd/etcdctl get /kept'), '/kept\nyes\n');
+});
+
 serial('a takeover installs the portal for an invitation that was created before it', async (t) => {
   const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
   await admin.done('user', 'add', 'app', '--readwrite', '/app/');
   await admin.done('bootstrap', '--yes', '--lock-out', 'admin');
+  await appendFile(
+    join(admin.dir, 'quorate.yaml'),
+    `portal: { host: ${first.address}, member: ${readPlan(admin.dir).members[0]?.name} }\n`,
+  );
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.is(invited.code, 0, invited.stderr);
   const { terminal, code } = JSON.parse(invited.stdout);

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
-import { listFolder, removeStaleTempFiles } from '#pki';
+import { listFolder, pathExists, removeStaleTempFiles } from '#pki';
 import { resumeHint, WizardError } from '../errors/errors.js';
-import { type Plan, usersOf } from '../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { ignoredModes, ignoresModes } from '../util/file-modes.js';
@@ -10,7 +10,7 @@ import { recordAdoptedMembers } from '../workspace/adoption.js';
 import { withDirLedgers } from '../workspace/authority.js';
 import { requireRevocationRecords } from '../workspace/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
-import { kitsFolder } from '../workspace/layout.js';
+import { kitFiles, kitsFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
 import { finishCaSwap } from '../workspace/rotation-stage.js';
 import { type ArtifactChange, artifactPhases } from './artifact.js';
@@ -69,6 +69,8 @@ async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles
 /** Adds the users without a client kit: the plan may have been edited. */
 async function changedUsers(plan: Plan, dir: string, users: readonly string[]): Promise<ReadonlySet<string>> {
   const present = new Set(await listFolder(join(dir, kitsFolder)));
+  // After an adoption without the CA key, root's folder may have only a password.
+  if (!(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)))) present.delete(rootUserAndRole);
   const missing = usersOf(plan).flatMap(({ name }) => (present.has(name) ? [] : [name]));
   return new Set([...users, ...missing]);
 }

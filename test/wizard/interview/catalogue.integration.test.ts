@@ -136,7 +136,7 @@ test('several users are asked for until there are none, each with a role of its 
   t.deepEqual(planFromAnswers(answers).plan.access, {
     roles: [
       { name: 'app-reader', permissions: [{ access: 'read', prefix: '/x' }] },
-      { name: 'web-writer', permissions: [{ access: 'readwrite', prefix: '/web/' }] },
+      { name: 'web-writer', owner: 'web', permissions: [{ access: 'readwrite', prefix: '/web/' }] },
     ],
     users: [
       { name: 'app', roles: ['app-reader'], password: false },

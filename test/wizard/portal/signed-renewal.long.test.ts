@@ -196,6 +196,7 @@ for (const engine of enginesOr('etcd'))
       const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
       t.like(devices, [{ user: 'ann', state: 'valid' }, { user: 'ann' }, { user: 'ann' }]);
       t.regex(await fails(t, cluster, 'device', 'revoke', String(devices[0]?.name), '--yes'), /name one by its id/);
+      t.regex(await fails(t, cluster, 'device', 'revoke', 'ann', '--yes'), /"ann" matches .* of ann, /);
       t.regex(
         await done(t, cluster, 'device', 'revoke', String(devices[0]?.id).slice(0, 8), '--yes'),
         /with 2 valid certificates/,

@@ -21,8 +21,6 @@ import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.j
 
 // Converts answers to a plan, using the plan's own parser.
 
-export { expandHome };
-
 const usersMax = 100;
 
 /** The answer that means "no user". */

@@ -6,7 +6,8 @@ import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { quoteValue } from '../../util/format.js';
-import { catchAsFinding, expandHome } from './answers.js';
+import { expandHome } from './answer-edits.js';
+import { catchAsFinding } from './answers.js';
 
 // Building blocks for the wizard's menu tasks.
 

@@ -29,10 +29,10 @@ import { explainGrantExpiry, formatGrantExpiry } from '../until.js';
 function parseAccess(given: Options<'user grant' | 'user revoke'>, verb: string): readonly PlanPermission[] {
   const permissions = parsePrefixOptions(given);
   if (permissions.length + (given.roles?.length ?? 0) > 0) return permissions;
-  throw usageError(`name a role or a prefix to ${verb}`, [
-    { text: 'for a role', command: ['user', verb, given.name, 'ROLE'] },
-    { text: 'for a prefix', command: ['user', verb, given.name, '--readwrite', 'PREFIX'] },
-  ]);
+  throw usageError(
+    `name a role or a prefix to ${verb}`,
+    'add ROLE, --read PREFIX, --write PREFIX or --readwrite PREFIX',
+  );
 }
 
 async function changePermissions(context: Context, change: PermissionChange, kind: RoleChange['kind']): Promise<Probe> {
