@@ -69,3 +69,16 @@ test('a user who was created without a password gets one, but root is refused', 
   const { file } = await json(0, 'user', 'passwd', 'app');
   t.true(await signsIn(cluster, `app:${(await readFile(file, 'utf8')).trim()}`));
 });
+
+test('user add takes a chosen password, also right after the CA was imported', async (t) => {
+  const { cluster, dir, run, handOut } = await adopted(t, { ...withPasswords, key: 'missing' });
+  await run(0, 'cert', 'ca-import', cluster.clientCa.certificate, cluster.clientCa.key);
+  const add = (input: string) =>
+    quorate(['user', 'add', 'ann', '--role', 'app', '--password-stdin', '--dir', dir], input);
+  t.is((await add('\n')).code, 2);
+  t.like(await add('chosen\n'), { code: 0 });
+  t.regex((await add('another\n')).stderr, /has another password/);
+  t.true(await signsIn(cluster, 'ann:chosen'));
+  const writesAsRoot = await handOut('root', '/a');
+  t.true(await writesAsRoot());
+});
