@@ -33,6 +33,7 @@ import { measureSaturated } from './saturated.js';
 import { measure, type Section, sectionOf } from './section.js';
 import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
+import { measureStatus } from './status.js';
 import { measureSustained } from './sustained.js';
 import { measureCrowd, measureDelivery } from './watching.js';
 
@@ -161,6 +162,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `Medians of ${rounds} rounds`,
     async () => measureOnboarding(await beginFresh(), rounds, options.baseline),
   ],
+  status: [`Medians of ${rounds} runs`, async () => measureStatus(await beginFresh(), rounds)],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
   backup: ['One run', () => measureBackup(folder)],

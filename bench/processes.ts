@@ -13,13 +13,18 @@ export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
 /** Clock ticks per second in /proc/PID/stat: 100 on every Linux that Node supports. */
 const ticksPerSecond = 100;
 
+/** The sum of a user time in /proc/PID/stat and the system time after it. @param at counted from the state */
+function statSeconds(pid: number, at: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return (Number(fields[at]) + Number(fields[at + 1])) / ticksPerSecond;
+}
+
 /** The CPU seconds that the processes have used so far, with all their threads. */
-export const cpuSeconds = (pids: readonly number[]): number =>
-  pids.reduce((sum, pid) => {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return sum + (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
-  }, 0);
+export const cpuSeconds = (pids: readonly number[]): number => pids.reduce((sum, pid) => sum + statSeconds(pid, 11), 0);
+
+/** The CPU seconds of all child processes that have exited. */
+export const childCpuSeconds = (): number => statSeconds(process.pid, 13);
 
 const statusMegabytes = (pid: number, field: string): number => {
   const line = new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'));

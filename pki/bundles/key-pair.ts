@@ -24,6 +24,7 @@ import {
   intermediatesOf,
   isSignedBy,
   keyMatchesCertificate,
+  keyPemMatches,
   pemOf,
 } from '../x509/certificate.js';
 import { parseCertificateRequest } from '../x509/csr.js';
@@ -58,28 +59,31 @@ export const readPrivateKey = async (path: string): Promise<KeyObject> => keyFro
 
 /** @throws PkiError if a file exists but cannot be read, or has other content */
 export const readExistingKeyPair = ({ certificate, key }: KeyPairPaths): Promise<ExistingKeyPair> =>
-  observe(certificate, key, (pem) => keyFromPem(pem, key));
+  observe(certificate, key, (pem, leaf) => keyPemMatches(pem, key, leaf));
 
 /** Like readExistingKeyPair, when the private key is held elsewhere: the public key comes from the CSR. */
 export const readExistingCertificateAndCsr = (paths: {
   readonly certificate: string;
   readonly csr: string;
 }): Promise<ExistingKeyPair> =>
-  observe(
-    paths.certificate,
-    paths.csr,
-    (request) => parseCertificateRequest(Buffer.from(request), paths.csr).publicKey,
-  );
+  observe(paths.certificate, paths.csr, (request, leaf) => {
+    const { publicKey } = parseCertificateRequest(Buffer.from(request), paths.csr);
+    return leaf !== undefined && keyMatchesCertificate(publicKey, leaf);
+  });
 
-/** @param keyIn reads a key, or its public key, from the content of the file at `keyPath` */
-async function observe(path: string, keyPath: string, keyIn: (text: string) => KeyObject): Promise<ExistingKeyPair> {
+/** @param hasKeyOf gets the content of the file at `keyPath`, and throws if that is unreadable */
+async function observe(
+  path: string,
+  keyPath: string,
+  hasKeyOf: (text: string, leaf: Certificate | undefined) => boolean,
+): Promise<ExistingKeyPair> {
   const [pem, keyText] = await Promise.all([readTextIfPresent(path), readTextIfPresent(keyPath)]);
   const [certificate, ...between] = pem === undefined ? [] : parseCertificates(Buffer.from(pem), path);
   const presented = { certificate, ...(certificate && { between: pemOf(between) }) };
   if (keyText === undefined) return { ...presented, key: 'absent' };
-  const key = keyIn(keyText);
+  const matches = hasKeyOf(keyText, certificate);
   if (certificate === undefined) return { certificate, key: 'alone' };
-  return { ...presented, key: keyMatchesCertificate(key, certificate) ? 'matches' : 'differs' };
+  return { ...presented, key: matches ? 'matches' : 'differs' };
 }
 
 /**

@@ -4,7 +4,13 @@ import type { KeyObject } from 'node:crypto';
 import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
-import { type Certificate, isSignedBy, keyMatchesCertificate, parseCertificate } from './certificate.js';
+import {
+  type Certificate,
+  findParsedCertificate,
+  isSignedBy,
+  keyMatchesCertificate,
+  parseCertificate,
+} from './certificate.js';
 import { describePemItems, type PemItem, parsePemItems } from './contents.js';
 import { keyFromPem, keyToPem } from './keys.js';
 import { toPem } from './pem.js';
@@ -49,6 +55,8 @@ export async function readCertificates(path: string): Promise<readonly [Certific
 
 /** Like readCertificates, for the content of a file. @throws PkiError `certificate-unreadable` */
 export function parseCertificates(bytes: Buffer, path: string): readonly [Certificate, ...Certificate[]] {
+  const known = findParsedCertificate(bytes.toString('latin1'));
+  if (known !== undefined) return [known];
   const code = 'certificate-unreadable';
   const items = parsePemItems(bytes, { code, what: 'certificate', labels: ['CERTIFICATE'], where: path });
   const [first, ...rest] = certificatesFromItems(items, path);

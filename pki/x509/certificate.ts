@@ -1,11 +1,12 @@
 // Parses certificates with Node's own parser (OpenSSL). It needs no further library, and is independent of the one that
 // signs.
 
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.js';
 import { checkName, type NameKind, type SubjectName } from './names.js';
 import type { ExtendedUsage } from './profiles.js';
+import { TextCache } from './text-cache.js';
 
 /** The content of a certificate, as plain data. */
 export interface Certificate {
@@ -38,11 +39,32 @@ const extendedUsageNames: Readonly<Record<string, ExtendedUsage>> = {
 const printedName = /([A-Za-z][A-Za-z ]*):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g;
 const kindsByLabel: Readonly<Record<string, NameKind>> = { DNS: 'dns', 'IP Address': 'ip', email: 'email', URI: 'uri' };
 
+/** Each has room for the certificates of some 10,000 users. */
+const parsed = new TextCache<Certificate>(8 * 1024 ** 2);
+const typesOfKeys = new TextCache<KeyType | undefined>(8 * 1024 ** 2);
+const signatures = new TextCache<boolean>(2 * 1024 ** 2);
+const keyMatches = new TextCache<boolean>(1024 ** 2);
+
+/** Digests keep the caches small, and private keys out of them. */
+const pairKey = (one: string, other: string): string => hash('sha256', one, 'base64') + hash('sha256', other, 'base64');
+
 /**
  * Parses the first certificate in `pem`; `where` names its source in messages. @throws PkiError
  * `certificate-unreadable`
  */
 export function parseCertificate(pem: string | Buffer, where: string): Certificate {
+  if (typeof pem !== 'string' || pem.includes('PRIVATE KEY')) return describe(pem, where);
+  // A copy, because chains tell two equal certificates of one file apart by identity.
+  return { ...parsed.getOrCompute(pem, () => describe(pem, where)) };
+}
+
+/** The certificate that has been parsed before, if `text` is exactly its PEM form. */
+export function findParsedCertificate(text: string): Certificate | undefined {
+  const known = parsed.get(text);
+  return known?.pem === text ? { ...known } : undefined;
+}
+
+function describe(pem: string | Buffer, where: string): Certificate {
   const x509 = toX509Certificate(pem, where);
   const subject = fieldsOf(x509.subject);
   const usages = x509.keyUsage ?? [];
@@ -134,21 +156,27 @@ function namesOf(printed: string): { names: SubjectName[]; otherNames: string[] 
   return { names, otherNames };
 }
 
-/** Caches the issuer whose signature was valid. Every chain check would otherwise verify the CA's own signature again. */
-const verifiedIssuers = new WeakMap<X509Certificate, X509Certificate>();
-
 /**
  * Whether `ca` signed `leaf`: the names match and the signature is valid. False for keys and algorithms that OpenSSL
  * does not support.
  */
 export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
+  return signatures.getOrCompute(pairKey(leaf.pem, ca.pem), () => verifySignature(leaf, ca));
+}
+
+export const isSignatureKnown = (leaf: Certificate, ca: Certificate): boolean =>
+  signatures.get(pairKey(leaf.pem, ca.pem)) !== undefined;
+
+/** For a caller that has made the same checks as `isSignedBy`. */
+export function rememberSignedBy(leaf: Certificate, ca: Certificate): void {
+  signatures.getOrCompute(pairKey(leaf.pem, ca.pem), () => true);
+}
+
+function verifySignature(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
   const issuer = toX509Certificate(ca.pem, 'the authority');
   const subject = toX509Certificate(leaf.pem, 'the certificate');
-  if (verifiedIssuers.get(subject) === issuer) return true;
   try {
-    const isValid = subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
-    if (isValid) verifiedIssuers.set(subject, issuer);
-    return isValid;
+    return subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
   } catch {
     return false;
   }
@@ -170,7 +198,11 @@ export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | unde
  */
 export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
   const own = publicKeyOf(certificate);
-  return own !== undefined && publicKeyDer(own).equals(publicKeyDer(key));
+  if (own === undefined) return false;
+  // Exporting the keys takes longer than parsing them.
+  const isComparable = key.type === 'private' && key.asymmetricKeyType === 'ec' && own.asymmetricKeyType === 'ec';
+  if (isComparable) return toX509Certificate(certificate.pem, 'the certificate').checkPrivateKey(key);
+  return publicKeyDer(own).equals(publicKeyDer(key));
 }
 
 /** Like `keyMatchesCertificate`, for a private key in PEM. False without a certificate. @throws PkiError `key-unreadable` */
@@ -179,8 +211,10 @@ export function keyPemMatches(
   where: string,
   certificate: Pick<Certificate, 'pem'> | undefined,
 ): boolean {
-  const key = keyFromPem(keyPem, where);
-  return certificate !== undefined && keyMatchesCertificate(key, certificate);
+  return keyMatches.getOrCompute(pairKey(keyPem, certificate?.pem ?? ''), () => {
+    const key = keyFromPem(keyPem, where);
+    return certificate !== undefined && keyMatchesCertificate(key, certificate);
+  });
 }
 
 /** Whether two certificates are for the same public key. */
@@ -201,7 +235,7 @@ export function isKeyPair(certificatePem: string, keyPem: string): boolean {
 /** Undefined for a key of a type that we do not generate, or that this Node.js can't read. */
 export function certificateKeyType({ pem }: Pick<Certificate, 'pem'>): KeyType | undefined {
   try {
-    return keyTypeOf(new X509Certificate(pem).publicKey);
+    return typesOfKeys.getOrCompute(pem, () => keyTypeOf(toX509Certificate(pem, 'the certificate').publicKey));
   } catch {
     return undefined;
   }

@@ -2,6 +2,7 @@
 
 import { toX509Certificate } from './certificate.js';
 import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
+import { TextCache } from './text-cache.js';
 
 export interface AlgorithmField {
   readonly oid: string;
@@ -153,12 +154,15 @@ export function readCertificateFields(der: Buffer): CertificateFields {
   };
 }
 
+/** Every chain check reads the extensions of the same few CAs. */
+const recentFields = new TextCache<CertificateFields>(64 * 1024);
+
 /**
  * The fields of a certificate that OpenSSL has parsed. @throws DerError if it is not strict DER; OpenSSL is more
  * lenient
  */
 export const certificateFieldsOf = ({ pem }: { readonly pem: string }): CertificateFields =>
-  readCertificateFields(toX509Certificate(pem, 'the certificate').raw);
+  recentFields.getOrCompute(pem, () => readCertificateFields(toX509Certificate(pem, 'the certificate').raw));
 
 export interface CrlEntryFields {
   /** Lower-case hexadecimal, as Node shows a certificate's serial. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type SnapshotRestoreOptions, type SnapshotRestoreResult, summarizeSnapshot } from '#cluster/snapshots';
+import type { SnapshotRestoreOptions, SnapshotRestoreResult } from '#cluster/snapshots';
 import { dataStateAt } from '../engine/data-state.js';
 import { enginesByName } from '../engine/engines.js';
 import { recordRestoredData, requireReadableData } from '../engine/restored-data.js';
@@ -54,6 +54,7 @@ async function prepare(
   usedRevision: number,
 ): Promise<Prepared> {
   const { file, skipHashCheck, signal } = options;
+  const { summarizeSnapshot } = await import('#cluster/snapshots');
   const summary = await summarizeSnapshot(file, kubernetesPrefix, { signal });
   const isKubernetes = summary.hasPrefix;
   const bump = options.bump ?? (isKubernetes ? kubernetesBump + Math.max(0, usedRevision - summary.revision) : 0);

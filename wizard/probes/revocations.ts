@@ -90,7 +90,7 @@ async function asksForCertificate({ plan, ...target }: ProbeTarget, member: stri
 }
 
 const ignoredList: NextStep = {
-  text: 'if it has the current list already, remove --listen-client-http-urls, with which etcd may ignore it for gRPC',
+  text: 'if it has the current list already, remove --listen-client-http-urls, with which etcd before 3.5.32 and 3.6.13 ignores it',
 };
 
 /** Removing the user ends the access on any etcd, if auth is enabled. @param user empty if the certificate signs in as none */

@@ -17,6 +17,7 @@ import type { EngineName } from '../../plan/plan.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../util/format.js';
 import { stableNodePath } from '../../util/macos.js';
 import { mainScriptPath } from '../../version.js';
+import { kitsFolder } from '../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Terminal } from '../terminal.js';
 
@@ -81,7 +82,10 @@ export function sayMembers(terminal: Terminal, { members, healthy }: StatusRepor
     );
 }
 
-/** A summary lists only those that need attention. */
+const nextExpiry = (certificates: readonly CertificateReport[]): string =>
+  `the next expires in ${pluralize(Math.min(...certificates.map(({ daysLeft = 0 }) => daysLeft)), 'day')}`;
+
+/** A summary lists only those that need attention. Elsewhere, those of many users are counted if they are fine. */
 export function sayCertificates(terminal: Terminal, certificates: readonly CertificateReport[], now: Date): void {
   const isFine = (each: CertificateReport): boolean =>
     each.daysLeft !== undefined && each.reason === undefined && !isRenewalDue(each, now);
@@ -90,14 +94,27 @@ export function sayCertificates(terminal: Terminal, certificates: readonly Certi
     ({ kind, daysLeft }) => daysLeft === undefined && (kind === 'served' || kind === 'device'),
   );
   const notable = certificates.filter((each) => !isFine(each) && !silent.includes(each));
+  const isFineUser = (each: CertificateReport): boolean => each.path.startsWith(`${kitsFolder}/`) && isFine(each);
+  const fineUsers = certificates.filter(isFineUser);
+  if (!terminal.isBrief && !terminal.verbose && fineUsers.length > maxListed) {
+    sayCertificates(
+      terminal,
+      certificates.filter((each) => !isFineUser(each)),
+      now,
+    );
+    terminal.result(
+      `${fineUsers.length} certificates of users are fine, ${nextExpiry(fineUsers)} (--verbose lists them)`,
+    );
+    return;
+  }
   const listed = terminal.isBrief ? notable.slice(0, maxListed) : certificates;
   if (listed.length > 0) terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...listed.map(certificateRow)]);
   if (listed.length === certificates.length) return;
-  const days = certificates.filter(isFine).map(({ daysLeft = 0 }) => daysLeft);
-  const count = pluralize(days.length, listed.length === 0 ? 'certificate' : 'other certificate');
+  const fine = certificates.filter(isFine);
+  const count = pluralize(fine.length, listed.length === 0 ? 'certificate' : 'other certificate');
   const parts = [
     notable.length > maxListed && `${notable.length - maxListed} more need attention (--verbose)`,
-    days.length > 0 && `${count}, the next expires in ${pluralize(Math.min(...days), 'day')}`,
+    fine.length > 0 && `${count}, ${nextExpiry(fine)}`,
     silent.length > 0 && `${silent.length} could not be checked`,
   ];
   terminal.result(parts.filter(Boolean).join('; '));

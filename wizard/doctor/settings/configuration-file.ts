@@ -58,11 +58,19 @@ function ignoredHint(key: string, known: readonly string[]): string {
 
 const tlsFlag = new RegExp(`--(peer-)?(${sectionKeys.join('|')})\\b`, 'g');
 
+const fixedByTlsFlags: readonly DoctorFinding['code'][] = [
+  'authority-missing',
+  'client-auth-missing',
+  'common-name-ignored',
+  'peers-bare',
+  'settings-refused',
+];
+
 /** Rewrites a hint to set TLS flags for a member that ignores flags, because it has a configuration file. */
 export function withKeysInHint(finding: DoctorFinding): DoctorFinding {
   const { hint = '' } = finding;
   const [first] = hint.matchAll(tlsFlag);
-  if (first === undefined || !hint.startsWith('set ')) return finding;
+  if (first === undefined || !fixedByTlsFlags.includes(finding.code)) return finding;
   const section = `${first[1] ?? 'client-'}transport-security`;
   return { ...finding, hint: `${hint.replace(tlsFlag, '$2')} under ${section}` };
 }

@@ -2,7 +2,13 @@
 
 import { etcdFlags, isFlagInRelease } from '../../engine/etcd-flags.js';
 import { isLoopback, isUnspecified } from '../../plan/address.js';
-import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from '../finding.js';
+import {
+  type DoctorFinding,
+  doctorAdvisoryFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+} from '../finding.js';
 import { removedFlagHint } from './flag-values.js';
 import {
   type ConfiguredMember,
@@ -117,6 +123,15 @@ const allowedNames: SettingsRule = ({ settings, where }) => [
     : []),
 ];
 
+/** GHSA-3wh4-j44w-pg92. The patch version is not known here. */
+const ignoredCrl: SettingsRule = ({ settings, where, launch }) => {
+  if (launch.program !== 'etcd' || !settings.has('client-crl-file') || !settings.has('listen-client-http-urls'))
+    return [];
+  const what = 'with --listen-client-http-urls, etcd before 3.5.32 and 3.6.13 ignores --client-crl-file for gRPC';
+  const hint = 'if it is older, upgrade it, or remove --listen-client-http-urls';
+  return [doctorAdvisoryFinding('revocation-not-enforced', where, what, hint)];
+};
+
 const autoTls: SettingsRule = (member) =>
   tlsFlagPrefixes
     .filter((prefix) => usesAutoTls(member, prefix))
@@ -158,6 +173,7 @@ export const settingsRules: readonly SettingsRule[] = [
   metrics,
   discovery,
   allowedNames,
+  ignoredCrl,
   autoTls,
   suites,
   newCluster,

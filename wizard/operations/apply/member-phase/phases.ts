@@ -1,6 +1,5 @@
 import type { Workspace } from '../../../workspace.js';
 import type { LiveMembers } from '../../member-state/live.js';
-import { hostMembers } from './hosts.js';
 import { localMembers } from './local.js';
 import { manualMembers } from './manual.js';
 import type { MemberPhase } from './phase.js';
@@ -13,7 +12,8 @@ export async function memberPhaseOf({ dir, runtime: { driver } }: Workspace, liv
     case 'processes':
       return isForeign && !hasStarted ? manualMembers : localMembers;
     case 'ssh':
-      return isForeign || (live.serving.length > 0 && !hasStarted) ? manualMembers : hostMembers;
+      if (isForeign || (live.serving.length > 0 && !hasStarted)) return manualMembers;
+      return (await import('./hosts.js')).hostMembers;
     case 'none':
       return manualMembers;
   }
