@@ -1,20 +1,29 @@
 // The public API of templates/: functions that write files for other programs, with each value quoted for the file's format.
 
-export { corednsSettings, patroniSettings, traefikSettings } from './applications.js';
+export {
+  applicationGuide,
+  corednsSettings,
+  patroniSettings,
+  traefikSettings,
+  withSettingsPassword,
+} from './applications.js';
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
 export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.js';
+export { type Kit, kitReadme } from './kit.js';
 export {
-  dailyRenewalCommands,
   etcdctlSources,
-  type Kit,
+  type KitShell,
   kitEnvironment,
   kitLoginLine,
   kitPowerShell,
-  kitReadme,
+  kitPreamble,
   kitTestCommand,
+  loadKitLine,
   reloadExample,
-} from './kit.js';
+  renewKitLine,
+  standaloneEtcdctlLine,
+} from './kit-lines.js';
 export {
   type ExternalEtcd,
   isNamespaceName,

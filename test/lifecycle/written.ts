@@ -29,6 +29,11 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         rotate; cancel-rotation kill@12`,
     },
     {
+      title: "a prefix, a corrected invitation and an application's kit, through a restore and a CA rotation",
+      text: `included 3 portal: grant-prefix ann kill@8; invite-again cy reader; restore; remove-user ann;
+        add-application ann writer kill@12; rotate new-keys; finish; revoke ann key-compromise`,
+    },
+    {
       title: 'an upgrade, followed by membership changes',
       text: `included 3 released: install; renew all; upgrade; replace-member m2 moved kill@14; partition m1;
         revoke ann key-compromise; repair; configure 100000`,
@@ -39,7 +44,7 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'access changes while a member is down, and only that member survives',
       text: `etcd 3: add-user cy writer password kill@25; old-plan; stop-host m3; remove-user cy kill@6; change-role revoke;
         lose-majority m3; set-permission readwrite deploy; set-role ann reader access-apply; stop-host m1; remove-role;
-        lose-majority m1; lose-all; add-role read; add-user cy editor password; revoke cy key-compromise`,
+        lose-majority m1; lose-all; add-role read; add-user cy editor password; passwd cy; revoke cy key-compromise`,
     },
     {
       title: 'maintenance and a CA rotation',

@@ -9,14 +9,13 @@ import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
+import { checkInvitees, givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import type { Plan, PortalSettings } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import {
   addPortal,
   type CreatedInvitation,
-  checkInvitees,
   type Invitations,
-  type Invitee,
   invite as inviteUsers,
   parseLinkLifetime,
 } from '../../../portal/invite.js';
@@ -85,18 +84,20 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.warn(
       `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, dir))}`,
     );
-  if (!invitations.authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user'));
+  if (!invitations.authIsOn)
+    terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
   if (!invitations.complete) terminal.warn(portalUnreachableWarning());
   const access = await checkResultingAccess(context, before, invitees, invitations);
 
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const links = linksOf(contact, invitations, approve);
   if (given.json === true) return terminal.json(given.from === undefined ? links[0] : { invitations: links });
-  printLinks(context, given, links, access, contact);
   sayWhichWereReplaced(context, invitations);
   if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(openWorkspace(context, plan));
+  // Remarks come first, so that what has to be sent stays on a small screen.
+  printLinks(context, given, links, access, contact);
   explainBrowserWarning(context, given, contact);
-  if (terminal.isOnScreen && isRunning) await explainReach(terminal, contact);
+  await explainReach(terminal, contact, isRunning);
 }
 
 /** Adds a portal to a plan without one. A guided user is offered to start it. */
@@ -108,9 +109,9 @@ async function ensurePortal(
 ): Promise<{ readonly plan: Plan; readonly portal: PortalSettings }> {
   const isNew = before.portal === undefined;
   // A rejected invitation must not add or start a portal.
-  if (isNew || isGuided) await checkInvitees(context.dir, invitees, context.now());
+  if (isNew || isGuided) await checkInvitees(context, invitees);
   const guide = isGuided ? await import('./offer.js') : undefined;
-  const plan = await addPortal(context, isNew ? await guide?.placeNewPortal(before) : {});
+  const plan = await addPortal(context, isNew ? await guide?.placeNewPortal(before, context.dir) : {});
   const { portal } = plan;
   if (portal === undefined) throw new Error('the plan has no portal');
   await guide?.offerToStartPortal(context, plan, portal);
@@ -126,7 +127,7 @@ async function checkResultingAccess(
 ): Promise<readonly UserAccess[]> {
   const names = invited.map(({ name }) => name);
   const observed = await observeUserAccess(await reopenWorkspace(context), names);
-  const withRoles = new Set(invitees.flatMap(({ name, roles }) => (roles.length > 0 ? name : [])));
+  const withRoles = new Set(invitees.filter(givesAccess).map(({ name }) => name));
   for (const each of invited.filter(({ name }) => withRoles.has(name))) {
     warnOfNamesake(context, before, each);
     warnOfKeptRoles(context, observed?.of(each.name));
