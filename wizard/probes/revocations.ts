@@ -2,15 +2,14 @@
 
 import { join } from 'node:path';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
-import { openHistoryFile } from '../access/history/file.js';
 import { command, type Hint, type NextStep } from '../errors/hints.js';
 import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { adoptedLogin } from '../workspace/admin-login.js';
-import { removedAdoptedUsers } from '../workspace/adoption.js';
+import { currentAdoptedUsers, removedAdoptedUsers } from '../workspace/adoption.js';
 import { withDirAuthority, withDirLedger } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
+import { rosterSection } from '../workspace/roster-section.js';
 import { listCaFolders } from '../workspace/rotation-stage.js';
 import type { Session } from '../workspace/session.js';
 import {
@@ -107,7 +106,7 @@ async function remedies(target: ProbeTarget, { member }: ProbedMember, user: str
 
 async function isRemovedUser(dir: string, name: string): Promise<boolean> {
   if ((await removedAdoptedUsers(dir)).includes(name)) return true;
-  return (await openHistoryFile(dir).read()).some(({ kind, user }) => kind === 'removed' && user === name);
+  return (await rosterSection.read(dir))?.removed.some((user) => user.name === name) === true;
 }
 
 /**
@@ -123,7 +122,8 @@ async function findUse(
   if (subject === '') return 'with-password';
   const ignoresNames = admission === 'user-empty';
   if ((await readRolesAt(at, subject)) !== undefined) return ignoresNames ? 'with-password' : 'as-user';
-  const usesPasswords = ignoresNames || (await adoptedLogin.read(dir)) !== undefined;
+  // The store does not reveal which users from before an adoption have a password.
+  const usesPasswords = ignoresNames || (await currentAdoptedUsers(dir)).length > 0;
   return usesPasswords && !(await isRemovedUser(dir, subject)) ? 'with-password' : 'none';
 }
 

@@ -1,31 +1,15 @@
 import { join } from 'node:path';
-import * as z from 'zod';
+import type * as z from 'zod';
 import { authorityState, type Ledger, listSubfolders, pathExists, stateOf } from '#pki';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFiles, kitsFolder, pkiFolder } from '../../workspace/layout.js';
-import { StateSection } from '../../workspace/state.js';
+import { type rosterSchema, rosterSection } from '../../workspace/roster-section.js';
 
 // The current and former users of DIR. The plan alone can't distinguish a removed user from one that never existed.
 
-const userSchema = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
-
-const rosterSchema = z.object({
-  /** The users that the plan has had, and that were not revoked since. */
-  users: z.array(userSchema),
-  removed: z.array(
-    userSchema.extend({
-      at: z.string(),
-      /** False if the user was only deleted from the plan: the store keeps the user until it is pruned. */
-      fromStore: z.boolean(),
-    }),
-  ),
-});
-
 export type UserRoster = z.infer<typeof rosterSchema>;
 export type RemovedUser = UserRoster['removed'][number];
-
-const section = new StateSection('users', rosterSchema);
 
 export const plannedUsers = (plan: Plan): UserRoster['users'] =>
   usersOf(plan)
@@ -33,7 +17,7 @@ export const plannedUsers = (plan: Plan): UserRoster['users'] =>
     .map(({ name, roles, password }) => ({ name, roles: [...roles], password }));
 
 /** @throws WizardError `files-refused` if the file is damaged */
-export const recordedRoster = (dir: string): Promise<UserRoster | undefined> => section.read(dir);
+export const recordedRoster = (dir: string): Promise<UserRoster | undefined> => rosterSection.read(dir);
 
 /** The recorded roster, or else what client kits and ledger reveal. @throws like `recordedRoster` */
 export async function readRoster(plan: Plan, dir: string, now: Date): Promise<UserRoster> {
@@ -69,4 +53,4 @@ function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
 }
 
 /** Needs DIR's lock. */
-export const writeRoster = (dir: string, roster: UserRoster): Promise<void> => section.write(dir, roster);
+export const writeRoster = (dir: string, roster: UserRoster): Promise<void> => rosterSection.write(dir, roster);

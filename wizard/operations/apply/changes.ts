@@ -22,11 +22,9 @@ import { findAddedMembers } from '../member-state/added.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { listAccessChanges } from './access.js';
-import { listSurroundingChanges } from './integrations.js';
 import { manualMembers } from './member-phase/manual.js';
 import type { ChangeList, ListOptions } from './member-phase/phase.js';
 import { memberPhaseOf } from './member-phase/phases.js';
-import { listPortalChanges } from './portal.js';
 
 export interface PlannedApply extends ChangeList {
   readonly live: LiveMembers;
@@ -112,8 +110,7 @@ export async function listChanges(
     ...members.changes,
     ...(observed.steps.length + members.changes.length > 0 ? await findLockouts(workspace, live) : []),
     ...access.changes,
-    ...(options.observed === undefined ? await listPortalChanges(workspace, phase === manualMembers) : []),
-    ...(options.observed === undefined ? await listSurroundingChanges(workspace, options.depth) : []),
+    ...(options.observed === undefined ? await listServiceChanges(workspace, options, phase === manualMembers) : []),
     ...ofPki,
   ];
   // Members that are about to be started explain why the store does not respond.
@@ -123,6 +120,17 @@ export async function listChanges(
   const silent = members.changes.length === 0 ? findSilentMembers(workspace, live) : [];
   const unknown = [...members.unknown, ...silent, ...(isExplained ? [] : access.unknown)];
   return { ...observed, changes, unknown, unverified: members.unverified ?? [] };
+}
+
+/** `status` observes these itself, and starts faster without their code. */
+async function listServiceChanges(
+  workspace: Workspace,
+  { depth }: ListOptions,
+  hasCopiedFiles: boolean,
+): Promise<readonly Change[]> {
+  const { listPortalChanges } = await import('./portal.js');
+  const { listSurroundingChanges } = await import('./integrations.js');
+  return [...(await listPortalChanges(workspace, hasCopiedFiles)), ...(await listSurroundingChanges(workspace, depth))];
 }
 
 async function listPkiChanges(workspace: Workspace): Promise<readonly Change[]> {
