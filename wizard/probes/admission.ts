@@ -1,4 +1,4 @@
-// Tests whom a member admits. No other code concludes that a member rejects a certificate.
+// Tests whom a member admits. Probes, rotations and the verification of auth all decide by this.
 
 import { type ClientTls, ClusterError, connectionFailureOf, type EtcdClient } from '#cluster';
 import { clientUrl } from '../plan/plan.js';

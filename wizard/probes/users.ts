@@ -28,7 +28,7 @@ interface SignIn {
 }
 
 /** Signs in, and makes a read that the user's roles allow. Asking for the roles makes the member catch up first. */
-export async function trySignIn(client: EtcdClient, at: ProbedMember, { name, what, hint }: SignIn): Promise<Outcome> {
+async function trySignIn(client: EtcdClient, at: ProbedMember, { name, what, hint }: SignIn): Promise<Outcome> {
   try {
     const roles = await client.auth.userGet(name, at.call);
     const [readable] = (await readRolePermissions(client, roles, at.call.signal)).read;
@@ -47,7 +47,7 @@ const orRejection = (result: Outcome | 'rejected', { what, hint }: SignIn): Outc
 export const tryCertificateSignIn = async (at: ProbedMember, candidate: Candidate, signIn: SignIn): Promise<Outcome> =>
   orRejection(await tryAs(at, candidate, (client) => trySignIn(client, at, signIn)), signIn);
 
-export async function tryPassword({ root, call }: ProbedMember, name: string, password: string): Promise<Outcome> {
+async function tryPassword({ root, call }: ProbedMember, name: string, password: string): Promise<Outcome> {
   try {
     await root.auth.authenticate(name, password, call);
     return confirmed;

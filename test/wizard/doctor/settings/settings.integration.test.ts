@@ -69,6 +69,11 @@ const mistakes: readonly (readonly [what: string, text: string, code: DoctorCode
     'flags-exclude',
   ],
   ['a host name allowed for clients', `etcd ${healthy} --client-cert-allowed-hostname=b`, 'gateway-refused'],
+  [
+    'a list that gRPC ignores',
+    `etcd ${healthy} --client-crl-file=/etc/etcd/crl --listen-client-http-urls=https://10.0.0.1:2382`,
+    'revocation-not-enforced',
+  ],
   ['certificates that etcd makes itself', 'etcd --auto-tls', 'auto-tls'],
   ['metrics behind certificates', `etcd ${healthy} --listen-metrics-urls=https://10.0.0.1:2381`, 'metrics-guarded'],
   ['members that are found by DNS', `etcd ${healthy} --discovery-srv=example.org`, 'srv-name'],

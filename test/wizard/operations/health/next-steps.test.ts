@@ -67,6 +67,12 @@ const states: Record<string, readonly [state: Partial<Health>, codes: string[], 
     ['unreachable', 'renewal-unscheduled'],
     ['repair the cluster', 'schedule renewal'],
   ],
+  'a member that could not be compared': [{ cluster: clusterWith({ isUncompared: true }) }, ['agreement-unknown'], []],
+  'reports of backups that could not be read': [
+    { cluster: { ...clusterWith(), report: { ...clusterWith().report, hostUpkeepError: 'no response' } } },
+    ['backups-unknown'],
+    [],
+  ],
   'an alarm': [{ cluster: clusterWith({ alarms: ['NOSPACE'] }) }, ['alarm-raised'], ['repair the cluster']],
   'pending settings during a CA rotation': [
     { pendingOnHosts, rotation: { stage: 'both-trusted', replacesKeys: false } },
