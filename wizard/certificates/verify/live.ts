@@ -130,7 +130,9 @@ const reasonOf = (error: HandshakeResult['error']): string => {
     ENETUNREACH: 'network unreachable',
     ECONNRESET: 'the server closed the connection during the TLS handshake',
   };
-  return known[code] ?? (code === 'ETIMEDOUT' ? message || 'no response' : `${code} ${message}`.trim());
+  // OpenSSL writes error:NUMBER:LIBRARY:FUNCTION:REASON:SOURCE-FILE.
+  const ofOpenSsl = /error:[\dA-F]{8}:[^:]*:[^:]*:([^:\n]+)/.exec(message)?.[1];
+  return known[code] ?? ofOpenSsl ?? (code === 'ETIMEDOUT' ? message || 'no response' : `${code} ${message}`.trim());
 };
 
 function presented(
@@ -205,7 +207,7 @@ function authenticationFindings(
     const hint = 'start it with --client-cert-auth and --trusted-ca-file (peers: --peer-client-cert-auth)';
     findings.push(finding('error', path, 'nameless-let-in', 'accepts clients without a certificate', hint));
   }
-  if (signedIn?.error !== undefined) {
+  if (signedIn?.error !== undefined && !isTimeout(signedIn)) {
     const message = `rejects the client certificate: ${reasonOf(signedIn.error)}`;
     findings.push(
       finding(

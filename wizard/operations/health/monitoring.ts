@@ -1,10 +1,15 @@
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   type Certificate,
   certificateKeyType,
+  isKeyPair,
+  isSignedBy,
   listFolder,
+  parseCertificate,
   pathExists,
   publicMode,
+  readCertificate,
   readText,
   readTextIfPresent,
   writeNewFile,
@@ -17,6 +22,7 @@ import {
   prometheusConfiguration,
   renderDashboard,
 } from '#templates';
+import { readKnownChains } from '../../certificates/ca-checks.js';
 import type { ExportedFile } from '../../certificates/export/formats.js';
 import { writeExport } from '../../certificates/export/write.js';
 import { issueAdHocCertificate } from '../../certificates/issue-one.js';
@@ -64,11 +70,23 @@ export async function writeMonitoringFiles(
   const files = await filesFor(monitoredOf(plan, dir, notAfter), dir);
   const isNewFolder = !(await pathExists(folder));
   const write = async (): Promise<readonly string[]> => {
+    if (await hasSupersededKey(folder, dir)) await rm(join(folder, monitoringFiles.key));
     const written = await writeExport(files, { out: folder, single: false, force: true, dir });
     if (isNewFolder) await writeNewFile(join(folder, '.gitignore'), `/${monitoringFiles.key}\n`, publicMode);
     return written;
   };
   return { files: await withDirOwnership(folder, write), notAfter };
+}
+
+/** Whether the folder has a key that an earlier run wrote, and that DIR has replaced since. No other key is overwritten. */
+async function hasSupersededKey(folder: string, dir: string): Promise<boolean> {
+  const key = await readTextIfPresent(join(folder, monitoringFiles.key));
+  const pem = await readTextIfPresent(join(folder, monitoringFiles.certificate));
+  if (key === undefined || pem === undefined || !isKeyPair(pem, key)) return false;
+  if (key === (await readText(join(dir, `${certificateName}.key`)))) return false;
+  const own = await readCertificate(join(dir, `${certificateName}.crt`));
+  if (parseCertificate(pem, folder).commonName !== own.commonName) return false;
+  return (await readKnownChains(dir)).some(({ certificate }) => isSignedBy({ pem }, certificate));
 }
 
 /**
