@@ -28,7 +28,7 @@ judge('etcdctl', 'curl', 'openssl').serial(
     t.false(await renews(late));
     await run('cert', 'renew');
     t.regex(await run('user', 'list'), /^late .*needs a new invitation/m);
-    const doctor = await run('doctor');
+    const { stdout: doctor } = await here.cluster.run(['doctor']);
     t.regex(doctor, /quorate invite late/);
     t.regex(doctor, /job\.crt: it has a P-256 key/);
 
