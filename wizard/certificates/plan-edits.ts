@@ -25,12 +25,13 @@ export async function requireIssuable(dir: string, next: Plan): Promise<void> {
   const added = conflicts.filter((conflict) => !existing.includes(conflict));
   if (added.length === 0) return;
   const addsPortal = before.portal === undefined && next.portal !== undefined;
-  const remedy =
-    addsPortal && !canSignAuthorities(ca)
-      ? `hand out a kit from ${command('user add NAME --role ROLE')} instead`
-      : 'use addresses that the CA allows and user names without dots';
+  const remedies: string[] = [];
+  if (addsPortal && !canSignAuthorities(ca))
+    remedies.push(`hand out a kit from ${command('user add NAME --role ROLE')} instead`);
+  // The other conflicts are with the CA's name constraints.
+  if (added.length > remedies.length) remedies.push('use addresses that the CA allows and user names without dots');
   throw new WizardError('answer-refused', `${added.join('; ')}; nothing was changed`, {
-    hint: `${remedy}, or rotate to a CA without this limit: quorate cert rotate-ca --help`,
+    hint: `${remedies.join('; ')}, or rotate to a CA without this limit: quorate cert rotate-ca --help`,
   });
 }
 

@@ -241,7 +241,7 @@ test("commands leave the plan unchanged if the CA can't issue what they would ad
   const readPlan = () => readFileSync(cluster.at('quorate.yaml'), 'utf8');
   const before = readPlan();
   for (const [command, expected] of [
-    ['invite ann --role writer', /needs pathlen:1; nothing was changed/],
+    ['invite ann --role writer', /needs pathlen:1; nothing was changed\nhint: hand out a kit/],
     ['invite ann.lee --role writer', /"ann\.lee".*\nhint: .*without dots/],
     ['user add ann.lee --role writer', /"ann\.lee".*\nhint: .*without dots/],
     ['member add m2 localhost:11001,11002 --yes', /"localhost" is not allowed/],
