@@ -60,16 +60,18 @@ const installSection = ({
 <ul data-granted></ul>
 <p>Your kit <a data-file></a> was downloaded. Anyone who has it can sign in as you.</p>
 <p>Paste this line into a terminal. It moves the kit to your home folder, sets up automatic renewal, and tests it with <code>etcdctl</code>. You can repeat it.</p>
-<p class="quiet">If your browser saves to another folder than Downloads, move the file there, or change that path in the line.</p>
+<p class="quiet">If the file is not in your Downloads folder, change that path in the line.</p>
 <details id="sh"><summary>Linux and macOS</summary>
 <p class="quiet">It needs unzip, curl and openssl.</p>
 <pre data-lines="sh"></pre>
 <button type="button" class="small" data-copy="sh">Copy</button>
-<p class="quiet">In each new terminal: <code data-load="sh"></code></p></details>
+<p class="quiet">In each new terminal:</p>
+<pre data-load="sh"></pre></details>
 <details id="powershell"><summary>Windows, in PowerShell</summary>
 <pre data-lines="powershell"></pre>
 <button type="button" class="small" data-copy="powershell">Copy</button>
-<p class="quiet">In each new terminal: <code data-load="powershell"></code></p></details>
+<p class="quiet">In each new terminal:</p>
+<pre data-load="powershell"></pre></details>
 <details><summary>If you don't have etcdctl</summary>
 <ul><li>Debian and Ubuntu: <code>${etcdctlSources.debian}</code></li>
 <li>macOS: <code>${etcdctlSources.macos}</code></li>

@@ -106,7 +106,7 @@ const nextInvitation = ({ invitations }: World): Invitation =>
   invitations.pop() ?? assert.fail('no invitation is left');
 
 const read = 'etcdctl get /app/first';
-const isSetUp = /renews this kit.*^\/app\/first\s+connected to demo as .*^value$/ms;
+const isSetUp = /renews this kit.*^\/app\/first$.*^connected to demo as .*^value$/ms;
 const isSetUpUntested = /renews this kit.*not tested, because etcdctl is not installed; to get it: \S/s;
 
 const rows: Readonly<Record<string, Row>> = {
