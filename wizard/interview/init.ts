@@ -4,6 +4,7 @@ import { findPlan } from '../cli/commands/plan-file.js';
 import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
+import { warnOfOrphans } from '../operations/apply/scoped/up.js';
 import type { Plan } from '../plan/plan.js';
 import { answersFromOptions, refuseMixtures } from './given-answers.js';
 
@@ -21,15 +22,14 @@ function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: bo
 export async function initCommand(context: Context, given: Options<'init'>): Promise<ExitCode> {
   const { interactive } = context.terminal;
   const { answers: file, yes = false, dryRun = false } = given;
-  const hasAnswers = Object.keys(answersFromOptions(given)).length > 0;
-  if (hasAnswers && file !== undefined)
-    throw usageError('--answers excludes hosts and other answers', 'put them in the file');
+  const hasAnswers = file === undefined && Object.keys(answersFromOptions(given)).length > 0;
   const asks = interactive && !yes;
   refuseMixtures(given, asks);
   const existing = await findPlan(context);
   const writesNewFiles = given.filesOnly === true && existing === undefined;
   if (!interactive && !yes && !dryRun && !writesNewFiles && file === undefined)
     throw unattended(context, existing, hasAnswers);
+  if (existing === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
   if (existing === undefined && (hasAnswers || isGuided))
     return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);

@@ -7,6 +7,7 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
 import { approvedUsers } from '../../access/history/log.js';
 import { synchronizeHistory } from '../../access/records/synchronize.js';
+import type { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { withGrants } from '../../plan/edit-text.js';
 import { rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
@@ -31,6 +32,21 @@ export interface RoleChange {
 
 const timeoutMs = 30_000;
 
+export const rootUnchangeableError = (): WizardError =>
+  invalidAnswerError('root always has all permissions', 'choose another user');
+
+export const followsGroupsError = (user: string): WizardError =>
+  invalidAnswerError(
+    `the roles of ${user} follow their groups`,
+    'change the groups at the provider, or portal.signIn in the plan',
+  );
+
+export const unknownUserError = (user: string, known: readonly string[]): WizardError =>
+  invalidAnswerError(
+    `there is no user ${quoteValue(user)}`,
+    didYouMean(user, known) ?? `${command('user list')} shows all users`,
+  );
+
 function changedUser(user: User, { role, kind, until }: RoleChange): User {
   const others = Object.entries(user.until ?? {}).filter(([name]) => name !== role);
   return {
@@ -52,16 +68,9 @@ async function recordRequested({ plan, dir }: Workspace, change: RoleChange, now
   const isPlanned = usersOf(plan).some(({ name }) => name === user);
   if (isPlanned && present?.source !== 'request') return;
   if (!approvedUsers(history).has(user) && present?.source !== 'request') {
-    if (open.some(({ source }) => source === 'sign-in'))
-      throw invalidAnswerError(
-        `the roles of ${user} follow their groups`,
-        'change the groups at the provider, or portal.signIn in the plan',
-      );
+    if (open.some(({ source }) => source === 'sign-in')) throw followsGroupsError(user);
     const names = [...usersOf(plan).map(({ name }) => name), ...approvedUsers(history).keys()];
-    throw invalidAnswerError(
-      `there is no user ${quoteValue(user)}`,
-      didYouMean(user, names) ?? `${command('user list')} shows all users`,
-    );
+    throw unknownUserError(user, names);
   }
   const until = change.until && new Date(parseExpiry(change.until)).toISOString();
   const isDone = kind === 'granted' ? present?.source === 'request' && present.until === until : present === undefined;
@@ -78,7 +87,7 @@ export async function changeUserRole(workspace: Workspace, change: RoleChange): 
   const { plan: before, dir, signal } = workspace;
   const now = workspace.now();
   const { user: name, role, kind } = change;
-  if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
+  if (name === rootUserAndRole) throw rootUnchangeableError();
   const isKnown = (await openHistoryFile(dir).read()).some((event) => event.user === name && event.role === role);
   // A role that was granted directly in the store need not be in the plan.
   if (role !== rootUserAndRole && (kind === 'granted' || !isKnown)) requireRole(before, role);
