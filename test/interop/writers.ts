@@ -15,10 +15,14 @@ export class Writers {
   /**
    * @param prefix of the keys; a key's value is the key
    * @param clients connections of their own, each with `putsAtOnce` on their way
+   * @param intervalMs the pause after each put, which leaves CPU time to the commands under test
    */
-  constructor(cluster: LocalCluster, prefix: string, clients: number, putsAtOnce = 1) {
+  constructor(cluster: LocalCluster, prefix: string, clients: number, putsAtOnce = 1, intervalMs = 0) {
     const loop = async (client: EtcdClient, name: string): Promise<void> => {
-      for (let next = 0; !this.#stopping; next += 1) await this.#put(client, `${prefix}${name}/${next}`);
+      for (let next = 0; !this.#stopping; next += 1) {
+        await this.#put(client, `${prefix}${name}/${next}`);
+        if (intervalMs > 0) await delay(intervalMs);
+      }
     };
     this.#work = Promise.all(
       Array.from({ length: clients }, (_, place) =>

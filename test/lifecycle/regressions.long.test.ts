@@ -1,14 +1,17 @@
 import { onServers } from '../servers/servers.js';
-import { type Judge, judge } from '../support/required-tools.js';
+import { type Judge, judge, whenLarge } from '../support/required-tools.js';
 import { enginesOr } from '../support/size.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
 import { describeFailure } from './trials.js';
 
-// Sequences that violated an invariant.
+// Sequences that violated an invariant. In a small run, written-servers.long.test.ts has the sequences on servers.
 
-const needs: Readonly<Record<SiteKind, Judge>> = { local: judge('etcd', 'etcdctl', 'curl'), servers: onServers };
+const needs: Readonly<Record<SiteKind, Judge>> = {
+  local: judge('etcd', 'etcdctl', 'curl'),
+  servers: whenLarge(onServers),
+};
 
 function replay(site: SiteKind, title: string, text: string): void {
   needs[site].serial(`${title}: ${site}`, async (t) => {

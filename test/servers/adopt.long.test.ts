@@ -9,6 +9,7 @@ import { etcdctlFor, kitIn } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { opensslFiles } from '../support/hand-made-etcd.js';
 import { main } from '../support/quorate.js';
+import { whenLarge } from '../support/required-tools.js';
 import { type Admin, adminIn } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
@@ -94,7 +95,7 @@ onServers.serial('an etcd that was set up by hand is taken over under load, with
   ]);
 });
 
-onServers.serial('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
+whenLarge(onServers).serial('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
   const booted = await bootServers(t, 3);
   const { dir, quorate, etcdctl } = await setUpByHand(t, booted);
   const [program, words] = booted.admin(process.execPath, main, 'deploy', '--yes', '--dir', dir);

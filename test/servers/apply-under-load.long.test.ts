@@ -31,7 +31,7 @@ async function writeDuring(cluster: Cluster, work: () => Promise<unknown>): Prom
   return Number(await printed);
 }
 
-for (const engine of enginesOr('included'))
+for (const engine of enginesOr('etcd'))
   tools.serial(
     `${engine}: one apply adds two members, a setting and a SAN, narrows a role, and loses no write`,
     async (t) => {

@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { whenLarge } from '../support/required-tools.js';
 import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
@@ -8,7 +9,7 @@ const whatIsLeft =
   'ls -A /opt /usr/local/bin /etc/quorate /var/lib/quorate /var/lib/etcd /etc/systemd/system/{quorate,etcd}* 2>/dev/null || true';
 
 for (const engine of enginesOr('etcd')) {
-  onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
+  whenLarge(onServers).test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
     const booted = await bootServers(t, 4);
     const [h1, h2, h3, h4] = booted.servers;
     const { dir, quorate, done } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);

@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { main } from '../support/quorate.js';
+import { whenLarge } from '../support/required-tools.js';
 import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';
 
 for (const engine of enginesOr('etcd')) {
-  onServers.test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
+  whenLarge(onServers).test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
     const servers = await bootServers(t, 3);
     const { dir, quorate, done } = await adminOf(t, servers, engine);
     await done('deploy', '--yes', ...programOf(engine));
@@ -61,7 +62,7 @@ for (const engine of enginesOr('etcd')) {
   });
 }
 
-onServers.test(
+whenLarge(onServers).test(
   'a deploy that is killed at any time goes on when it is typed again, from a folder with any name',
   async (t) => {
     const booted = await bootServers(t, 3);

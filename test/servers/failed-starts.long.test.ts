@@ -34,7 +34,7 @@ async function bootHost(t: ExecutionContext, engine: EngineName, run = 'systemd'
   return { network, host, admin, install };
 }
 
-for (const engine of enginesOr('included')) {
+for (const engine of enginesOr('etcd')) {
   const unit = serviceName({ engine });
   const data = `/var/lib/${unit}`;
 

@@ -7,7 +7,7 @@ import { eventually } from './node.js';
 import { adminOf, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
-for (const engine of enginesOr('included'))
+for (const engine of enginesOr('etcd'))
   onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, async (t) => {
     const booted = withCommandHost(t, await bootServers(t, 3));
     const [, host] = booted.servers;

@@ -1,5 +1,6 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { whenLarge } from '../support/required-tools.js';
 import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { programOf } from './quorate.js';
@@ -9,7 +10,7 @@ import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(1)} s`;
 
 for (const engine of enginesOr('etcd'))
-  onServers.serial(
+  whenLarge(onServers).serial(
     `a revocation reaches the hosts that answer, and upkeep the one that was down: ${engine}`,
     async (t) => {
       const booted = await bootServers(t, 3);

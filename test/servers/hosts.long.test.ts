@@ -2,6 +2,7 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
+import { whenLarge } from '../support/required-tools.js';
 import { enginesOr } from '../support/size.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
@@ -108,7 +109,7 @@ for (const engine of enginesOr('etcd')) {
   });
 }
 
-onServers.test("the etcd that Debian's package starts is replaced, and its data is kept", async (t) => {
+whenLarge(onServers).test("the etcd that Debian's package starts is replaced, and its data is kept", async (t) => {
   const booted = await bootServers(t, 3);
   const [h1] = booted.servers;
   for (const path of ['/usr/bin/etcd', '/usr/lib/systemd/system/etcd.service'])

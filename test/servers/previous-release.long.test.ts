@@ -2,13 +2,13 @@ import { appendFile, cp, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
-import { engineNames } from '../../wizard/plan/values.js';
 import { version } from '../../wizard/version.js';
 import { memberFiles } from '../../wizard/workspace/layout.js';
 import { showsRefusal } from '../support/etcdctl.js';
 import { keyTypesIn, keyTypesOfText } from '../support/keys.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
+import { whenLarge } from '../support/required-tools.js';
 import { enginesOr } from '../support/size.js';
 import { adminAt, adminOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
@@ -162,7 +162,7 @@ for (const engine of enginesOr('etcd'))
   });
 
 for (const engine of enginesOr('included'))
-  onServers.serial(`0.3.0 with users upgrades under load: ${engine}`, async (t) => {
+  whenLarge(onServers).serial(`0.3.0 with users upgrades under load: ${engine}`, async (t) => {
     const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;
     await appendFile(
@@ -197,7 +197,7 @@ for (const engine of enginesOr('included'))
     t.is(await putAs('removed'), 'rejected\n');
   });
 
-for (const engine of engineNames)
+for (const engine of enginesOr('etcd'))
   onServers.serial(`0.4.0 with an application and an invited user moves to P-384 under load: ${engine}`, async (t) => {
     const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
     const [h1] = hosts.servers;

@@ -11,7 +11,7 @@ import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
-import { enginesOr } from '../support/size.js';
+import { enginesOr, sized } from '../support/size.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
@@ -39,7 +39,7 @@ async function alterValue(engine: string, path: string): Promise<void> {
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
 
 for (const engine of enginesOr('etcd'))
-  for (const removed of [[], ['m2', 'm3']])
+  for (const removed of sized([['m2', 'm3']], [[], ['m2', 'm3']]))
     onServers.test(
       `two of three hosts are replaced in one command, and do no harm when they return: ${engine}, ${removed.length} successors removed`,
       async (t) => {

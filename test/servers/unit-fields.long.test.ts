@@ -2,8 +2,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
 import { execute } from '../support/programs.js';
+import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
@@ -42,7 +42,7 @@ async function createSite<Booted extends Servers<1> | Servers<3>>(
 const tuning = `systemd: { Unit: { After: [time-sync.target] }, Service: { Type: notify, Nice: 1, MemoryMax: 4G,
   IOSchedulingClass: best-effort, IOSchedulingPriority: 0, CPUQuota: 150%, Environment: [GOGC=90], RestartSec: 9 } }`;
 
-for (const engine of engineNames) {
+for (const engine of enginesOr('included')) {
   const unit = serviceName({ engine });
 
   onServers.serial(`a unit is ready when its member listens, and has the plan's directives: ${engine}`, async (t) => {

@@ -19,7 +19,7 @@ export type Release = keyof typeof commits;
 export const released: Release = 'first';
 
 async function build(release: Release, folder: string): Promise<void> {
-  await execute('sh', ['-c', `git archive ${commits[release]} | tar -x -C "$0"`, folder]);
+  await execute('sh', ['-c', `git archive ${commits[release]} | tar -x --exclude='*.test.ts' -C "$0"`, folder]);
   await symlink(resolve('node_modules'), join(folder, 'node_modules'));
   if (existsSync(join(folder, 'scripts/build.mjs')))
     return void (await execute(process.execPath, ['scripts/build.mjs'], { cwd: folder }));
