@@ -87,6 +87,9 @@ export class AuthClient {
 
   async userChangePassword(name: string, password: string, options?: CallOptions): Promise<void> {
     await this.#calls.anywhere(authMethods.userChangePassword, { name, password }, 'once', options);
+    // The change has ended this client's token, so it has to sign in again.
+    const { login } = this.#calls;
+    if (login?.user === name) this.#calls.login = { ...login, password };
   }
 
   async userGrantRole(user: string, role: string, options?: CallOptions): Promise<void> {
