@@ -1,6 +1,7 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ClusterError } from '../errors.js';
 import { readErrorMessages } from '../given-files.js';
+import { shellWord } from '../shell-word.js';
 import {
   type BoltMeta,
   bucketFlag,
@@ -192,7 +193,7 @@ const ageHeader = Buffer.from('age-encryption.org/');
 const encrypted = (path: string): ClusterError =>
   new ClusterError('snapshot-refused', `cannot read snapshot ${path}: it is encrypted`, {
     path,
-    hint: `decrypt it with age, or restore it with your age key: quorate recover --backup ${path} --identity KEY`,
+    hint: `decrypt it with age, or restore it with your age key: quorate recover --backup ${shellWord(path)} --identity KEY`,
   });
 
 function openFile(path: string): number {

@@ -5,6 +5,7 @@ import type { InitialMember, MemberConfig } from '../../config/index.js';
 import { ClusterError, isDiskFull } from '../../errors.js';
 import type { Logger } from '../../logger.js';
 import { type ClusterId, clusterId, formatHexId, type MemberId, memberId } from '../../numbers.js';
+import { shellWord } from '../../shell-word.js';
 
 /** Records the cluster token of data whose identity lacks it, see token.ts. */
 export const clusterTokenPath = (root: string): string => join(root, 'cluster-token.json');
@@ -119,7 +120,7 @@ function anothers(
   const member = formatHexId(found.memberId);
   const compare =
     'compare --data-dir, --name, --initial-cluster and --initial-cluster-token with the values that the data was created with';
-  const record = `echo ${quoted(encodeClusterToken(found, mine.token))} >${quoted(clusterTokenPath(root))}`;
+  const record = `echo ${shellWord(encodeClusterToken(found, mine.token))} >${shellWord(clusterTokenPath(root))}`;
   const isUnproven = found.token === undefined && found.name === mine.name;
   return new ClusterError(
     'data-dir-refused',
@@ -170,11 +171,9 @@ function importCommand(root: string, file: string, config: Own): string {
     ['--initial-cluster-token', config.initialClusterToken],
     ['--initial-advertise-peer-urls', config.advertisePeerUrls.map(({ text }) => text).join(',')],
   ];
-  const given = options.flatMap(([flag, value]) => (value === undefined ? [] : [flag, quoted(value)]));
-  const restore = ['quorate snapshot restore', quoted(join(moved, file)), '--skip-hash-check', ...given].join(' ');
-  return `mv ${quoted(root)} ${quoted(moved)} && ${restore}`;
+  const given = options.flatMap(([flag, value]) => (value === undefined ? [] : [flag, shellWord(value)]));
+  const restore = ['quorate snapshot restore', shellWord(join(moved, file)), '--skip-hash-check', ...given].join(' ');
+  return `mv ${shellWord(root)} ${shellWord(moved)} && ${restore}`;
 }
 
 const textOf = ({ name, urls }: InitialMember): string => urls.map(({ text }) => `${name}=${text}`).join(',');
-
-const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

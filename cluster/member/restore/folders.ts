@@ -2,6 +2,7 @@ import { chown, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, stat } 
 import { basename, dirname, join } from 'node:path';
 import { ClusterError, hasCode, isDiskFull } from '../../errors.js';
 import { nodeDisk } from '../../log/node-disk.js';
+import { shellWord } from '../../shell-word.js';
 
 // Folders of restored data. They are filled under temporary names, and get their final ones at the end.
 
@@ -143,7 +144,9 @@ async function checkEmpty(folder: string): Promise<void> {
   if (found.some((name) => name !== 'lost+found')) throw refused(folder, 'it is not empty', undefined, 'out of it');
 }
 
-const refused = (folder: string, why: string, cause: unknown, to = `away: mv ${folder} ${folder}.old`): ClusterError =>
+const away = (folder: string): string => `away: mv ${shellWord(folder)} ${shellWord(folder)}.old`;
+
+const refused = (folder: string, why: string, cause: unknown, to = away(folder)): ClusterError =>
   new ClusterError('data-dir-refused', `cannot restore into ${folder}: ${why}`, {
     folder,
     cause,
