@@ -47,7 +47,7 @@ const catalogue = {
     options: {
       '--live': 'in scripts: change the running cluster too; exit code 2 if something is left to you',
       '-y, --yes':
-        'do not ask, even to revoke deleted users or for a CA passphrase; without --live, change only the files',
+        'do not ask, even for a CA passphrase. Without --live: write the files, deliver certificates, set passwords, and revoke and delete removed users, but leave changed roles and settings pending',
       ...releaseOptions,
       ...jsonOption,
     },
