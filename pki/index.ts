@@ -114,6 +114,7 @@ export {
   findPeerDomain,
   fitToConstraints,
   type LeafRequest,
+  requireValidAuthority,
 } from './policy/policy.js';
 export { authorityPublicKey } from './token/key.js';
 export { isTokenUri, tokenUriProblems } from './token/uri.js';

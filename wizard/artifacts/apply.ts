@@ -36,6 +36,8 @@ export interface ApplyOptions extends ArtifactRunOptions {
   readonly keepSurplus?: boolean;
   /** Keeps the client kits and the portal that the plan no longer has. */
   readonly keepUserFiles?: boolean;
+  /** Called once all checks have passed, before the first file is written. */
+  readonly beforeWriting?: () => Promise<void>;
   /** Stops the run between two steps. */
   readonly signal: AbortSignal;
   /** Prints a note for the user. */
@@ -147,6 +149,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   };
   try {
     await prepare(run, steps);
+    await options.beforeWriting?.();
     const wasUnprotected = await protectFromGit(dir, plan);
     const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
     const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;

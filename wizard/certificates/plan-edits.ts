@@ -1,7 +1,7 @@
 // A line in the plan that the CA can't issue a certificate for would make every later `apply` fail.
 
 import { join } from 'node:path';
-import { authorityState, canSignAuthorities, certificatesOf, permitsName } from '#pki';
+import { authorityState, canSignAuthorities, certificatesOf, permitsName, requireValidAuthority } from '#pki';
 import { requirePeerDomainKept } from '../artifacts/members.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
@@ -12,11 +12,13 @@ import { findPlanConflicts } from './ca-checks.js';
 
 /**
  * Call before a changed plan is written. Conflicts that the plan in DIR already has do not count.
- * @throws WizardError `answer-refused`, `plan-differs`
+ * @param now also requires the CA to be valid at that time
+ * @throws WizardError `answer-refused`, `plan-differs` · PkiError `request-refused`
  */
-export async function requireIssuable(dir: string, next: Plan): Promise<void> {
+export async function requireIssuable(dir: string, next: Plan, now?: Date): Promise<void> {
   const ca = await authorityState(join(dir, pkiFolder));
   if (ca.state !== 'whole') return;
+  if (now !== undefined) requireValidAuthority(ca.certificate, 'a new user or member', now);
   await requirePeerDomainKept(next, dir);
   const conflicts = findPlanConflicts(next, dir, ca);
   if (conflicts.length === 0) return;

@@ -15,7 +15,8 @@ import { pkiFolder, portalFiles, portalFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import type { Workspace } from '../workspace.js';
 import { openWorkspace } from '../workspace.js';
-import { updateRoster, warnOfMissingUsers } from './credentials/missing-users.js';
+import { revokeMissingUsers, warnOfMissingUsers } from './credentials/missing-users.js';
+import { recordPlannedUsers } from './credentials/revoke.js';
 import { markAddedMembers } from './member-state/added.js';
 import { recordSettingsChanges } from './member-state/settings-record.js';
 import { readPortalTarget, warnOfStrandedKits } from './portal/stranded-kits.js';
@@ -70,9 +71,8 @@ export async function applyPlanFiles(
       await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
       if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
-      await updateRoster(workspace, revoke ?? options.users ?? [], deletesUsers);
+      await revokeMissingUsers(workspace, revoke ?? options.users ?? [], deletesUsers);
       await warnOfMissingUsers(workspace);
-      await recordSettingsChanges(workspace);
       const taken = await applyArtifacts({
         plan,
         dir,
@@ -82,6 +82,10 @@ export async function applyPlanFiles(
         passphrases,
         signal,
         say: report.say,
+        async beforeWriting() {
+          await recordPlannedUsers(workspace, now());
+          await recordSettingsChanges(workspace);
+        },
         progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
       await recordDeclaredAccess(dir, plan.access);

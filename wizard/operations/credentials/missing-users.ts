@@ -8,7 +8,6 @@ import type { Workspace } from '../../workspace.js';
 import { endCredentials } from './end.js';
 import { formatNames, printRevokedUsers } from './reconcile-report.js';
 import { reportWhatStillWorks } from './report.js';
-import { recordPlannedUsers } from './revoke.js';
 
 const describeMissing = (names: readonly string[]): string =>
   `users are missing from the plan, but still have access: ${formatNames(names)}`;
@@ -28,13 +27,16 @@ export async function requireNoMissingUsers(workspace: Workspace): Promise<void>
   if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy() });
 }
 
-/** Revokes the missing users among `names`, and records the plan's users. Needs DIR's lock. */
-export async function updateRoster(workspace: Workspace, names: readonly string[], fromStore = false): Promise<void> {
+/** Revokes the missing users among `names`. Needs DIR's lock. */
+export async function revokeMissingUsers(
+  workspace: Workspace,
+  names: readonly string[],
+  fromStore = false,
+): Promise<void> {
   const { plan } = workspace;
   const now = workspace.now();
   const missing = (await usersMissingFromPlan(plan, workspace.dir, now)).filter((name) => names.includes(name));
   if (missing.length > 0) await endMissingUsers(workspace, missing, fromStore);
-  await recordPlannedUsers(workspace, now);
 }
 
 async function endMissingUsers(workspace: Workspace, names: readonly string[], fromStore: boolean): Promise<void> {

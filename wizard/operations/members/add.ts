@@ -46,7 +46,7 @@ export const addMember = (workspace: Workspace, wanted: NewMember, options: Memb
     await refuseUnfinishedRecovery(workspace, member.name);
     if (known === undefined) {
       // Refuses an invalid plan and an unfit host before the cluster changes.
-      await requireIssuable(dir, await previewPlanEdit(dir, addMemberEdit(member)));
+      await requireIssuable(dir, await previewPlanEdit(dir, addMemberEdit(member)), workspace.now());
       await runtime.driver.prepareMember(workspace, member, options.release ?? {});
     }
     return joinCluster(workspace, member, options);

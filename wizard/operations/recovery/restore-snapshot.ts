@@ -30,6 +30,8 @@ export async function restoreCluster(
 ): Promise<StepAfterRestore> {
   const { dir, runtime } = workspace;
   await checkMemberList(workspace);
+  const isKubeadm = runtime.layout.kubeadmPki !== undefined;
+  if (mayReplace && isKubeadm) await checkHosts(workspace);
   const isDeployed = await runtime.driver.isDeployed(dir);
   if (mayReplace && isDeployed) await applyPlanFiles(workspace);
   const inherited = await findInheritedAuthorities(workspace, options.file);
@@ -41,7 +43,14 @@ export async function restoreCluster(
   if (inherited.length > 0) await recordClusterAuthorities(dir, inherited);
 
   if (replaces) return 'none';
-  return mayReplace && runtime.layout.kubeadmPki !== undefined ? 'deploy' : 'start';
+  return mayReplace && isKubeadm ? 'deploy' : 'start';
+}
+
+/** Refuses the hosts that the deployment would refuse, before a restore is recorded for them. */
+async function checkHosts(workspace: Workspace): Promise<void> {
+  const { plan, runtime } = workspace;
+  const driver = await runtime.driver.openRollout(workspace, { members: plan.members, scopes: new Set() });
+  await driver.inspect();
 }
 
 async function checkMemberList(workspace: Workspace): Promise<void> {

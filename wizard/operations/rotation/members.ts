@@ -13,6 +13,17 @@ import type { Workspace } from '../../workspace.js';
 const reloadWithinMs = 20_000;
 const pollMs = 250;
 
+/** A stopped member would miss a stage of the rotation. @throws WizardError `rotation` if only some members run */
+export async function requireUniformState({ plan, dir, runtime }: Workspace): Promise<'running' | 'stopped'> {
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  if (stopped.length === plan.members.length) return 'stopped';
+  if (stopped.length === 0) return 'running';
+  throw new WizardError('rotation', `${stopped.join(', ')} is stopped: either all members must be running, or none`, {
+    stopped,
+    hint: `${command('up --detach')}, then run the same command again`,
+  });
+}
+
 /**
  * Delivers the certificates in DIR, which restarts members that don't reload their CA, and waits until `hasLoaded` is true for every member.
  * @throws WizardError `rotation` with the members that have not loaded them · like `deliverChanges`
@@ -22,15 +33,7 @@ export async function waitForReload(
   hasLoaded: (member: Member) => Promise<boolean>,
 ): Promise<void> {
   const { plan, dir, runtime, signal, report } = workspace;
-  const stopped = await runtime.driver.stoppedMembers(dir);
-  if (stopped.length === plan.members.length) return;
-  if (stopped.length > 0) {
-    const what = `${stopped.join(', ')} is stopped: either all members must be running, or none`;
-    throw new WizardError('rotation', what, {
-      stopped,
-      hint: `${command('up --detach')}, then run the same command again`,
-    });
-  }
+  if ((await requireUniformState(workspace)) === 'stopped') return;
   // If the files are copied manually, there is nothing to wait for.
   const isDelivered = (await deliverChanges(workspace, ['certificates'])) !== undefined;
   const deadline = performance.now() + (isDelivered ? reloadWithinMs : pollMs);

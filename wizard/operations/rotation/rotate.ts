@@ -39,7 +39,7 @@ import {
 } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace.js';
 import { requireKeyTypeSupport } from './key-type.js';
-import { closeOldConnections, requirePeerDomainRolledOut, waitForReload } from './members.js';
+import { closeOldConnections, requirePeerDomainRolledOut, requireUniformState, waitForReload } from './members.js';
 import { hasCa, type InstallNextCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';
 import { reissueAdHocCertificates, replacePasswordFiles, republishEndDates, setPasswords } from './new-keys.js';
 import { admitsExactly, issueProbeCertificate, servesCertificatesFromCa } from './probe.js';
@@ -90,6 +90,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
     return true;
   }
 
+  await requireReadyMembers(options);
   const installNextCa = await prepareCaIfNeeded(options, outset);
   if (outset.stage === 'none') await recordFoundCertificates(plan, dir, now());
   if (outset.isNewLeak) await recordLeak(options);
@@ -129,6 +130,17 @@ async function findReasonNotToStart(
   if (!hasLeaked && supplied !== undefined && (await hasCa(dir, pkiFolder, supplied)))
     return `${supplied.certificates[0].commonName} is already the CA`;
   return undefined;
+}
+
+/** @throws WizardError `rotation` */
+async function requireReadyMembers(options: RotateOptions): Promise<void> {
+  const { plan, dir, runtime } = options;
+  const why = await invalidity(options, pkiFolder);
+  if (why === undefined) await requireUniformState(options);
+  else if (!runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
+    const what = `the CA ${why}: it can only be replaced while all members are stopped`;
+    throw new WizardError('rotation', what, { hint: `${command('down')}, then run the same command again` });
+  }
 }
 
 /** @returns undefined if the rotation in progress keeps its new CA */
@@ -219,9 +231,6 @@ async function activateNext(options: RotateOptions): Promise<void> {
     await untilAllTrusted(options);
     report.say('both CAs are trusted');
     await writeCaMarker(dir, await serverCaFolder(dir), 'signs-servers');
-  } else if (!options.runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
-    const what = `the CA ${why}: it can only be replaced while all members are stopped`;
-    throw new WizardError('rotation', what, { hint: `${command('down')}, then run the same command again` });
   } else report.say(`the old CA ${why}: replacing it in one step`);
   await options.syncPortal();
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);

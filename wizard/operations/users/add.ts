@@ -135,7 +135,7 @@ export async function revokeAccessOfReusedNames(
     before = plan;
     return edit(text, plan);
   };
-  await requireIssuable(dir, await previewPlanEdit(dir, noting, invalidUserError));
+  await requireIssuable(dir, await previewPlanEdit(dir, noting, invalidUserError), now);
   if (before === undefined) return;
   await requireCa(before, dir);
   await requireRevocationRecords(dir);

@@ -77,7 +77,7 @@ export async function checkInvitees(session: Session, invitees: readonly Invitee
     replaced.push(earlier);
   }
   const edit: PlanEdit = (original, present) => edits.reduce((text, each) => each(text, present), original);
-  await requireIssuable(dir, await previewPlanEdit(dir, edit, invalidUserError));
+  await requireIssuable(dir, await previewPlanEdit(dir, edit, invalidUserError), workspace.now());
   return { edit, replaced };
 }
 

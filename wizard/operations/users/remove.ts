@@ -103,6 +103,14 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
   const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
   if (store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(workspace, name, now);
+  const wasIssued = async () =>
+    hasCa && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0);
+  if (store === 'not-there' && !isDeclared && !(await wasIssued())) {
+    const what = `there is no user ${name} in the plan, the ledger or the store`;
+    const logged = activeGrants(await openHistoryFile(dir).read()).map(({ user }) => user);
+    const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
+    throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
+  }
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
   // On servers, a restart needs a separate confirmation.
@@ -112,14 +120,6 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const kit = await moveToRetired(dir, kitFolder(name), now);
   await applyPlanFiles(edited, { users: [name] });
   await syncPortalRecords(edited.plan, dir, now);
-  const wasIssued = async () =>
-    hasCa && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0);
-  if (store === 'not-there' && !isDeclared && !(await wasIssued())) {
-    const what = `there is no user ${name} in the plan, the ledger or the store`;
-    const logged = activeGrants(await openHistoryFile(dir).read()).map(({ user }) => user);
-    const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
-    throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
-  }
   if (typeof store === 'string') await removeOwnRoles(edited, name);
   const uploadFailure = await deliverRevocations(edited);
   const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));

@@ -3,6 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } fro
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import test from 'ava';
+import { createAuthority } from '#pki';
 import { nextCaName } from '../../../../wizard/certificates/ca.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
@@ -202,12 +203,16 @@ test('a rotation does not proceed while a member is stopped', async (t) => {
   t.is(stopped.code, 1);
   t.regex(stopped.stderr, /error: m2 is stopped.*\nhint: quorate up --detach/);
   t.is(issuerOf(cluster, server), 'demo CA');
-  t.is((await cluster.run(['up', '-d'])).code, 0);
-  // Nobody could have been given a new kit yet.
+});
+
+test('--finish does not end a rotation that was interrupted before the new kits existed', async (t) => {
+  const cluster = await appliedCluster(t);
+  const next = { folder: cluster.at('pki-next'), commonName: 'demo CA 2', days: 3650, now: new Date() };
+  await (await createAuthority({ ...next, keyType: 'ecdsa-p384' })).close();
   const early = await cluster.run(['cert', 'rotate-ca', '--finish']);
   t.is(early.code, 2, early.stderr);
-  const again = await cluster.run(['cert', 'rotate-ca', '--finish']);
-  t.is(again.code, 0, again.stderr);
+  const finished = await cluster.run(['cert', 'rotate-ca', '--finish']);
+  t.is(finished.code, 0, finished.stderr);
   t.is(issuerOf(cluster, server), 'demo CA 2');
 });
 
