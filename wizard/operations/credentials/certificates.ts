@@ -86,7 +86,7 @@ export async function certificatesOutsideKit(
   user: UserInPlan,
   dir: string,
   now: Date,
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<readonly LedgerEntry[]> {
   const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
   const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now));
