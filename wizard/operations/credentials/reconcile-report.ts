@@ -2,12 +2,12 @@ import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
-import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { describeCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';
 import { revokedCertificatesOf } from './certificates.js';
+import { recordAdoptedRemovals } from './end.js';
 import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
@@ -104,7 +104,7 @@ export async function revokePrunedUsers(
   if (names.length === 0) return;
   const revoked = await revokeUsers(workspace, names, true, now());
   await withLock(dir, { signal }, async () => {
-    await recordRemovalOfAdoptedUsers(dir, names);
+    await recordAdoptedRemovals(workspace, names);
     await expectRejection(workspace, plan, await revokedCertificatesOf(plan, dir, names, now()));
   });
   if (revoked.result.length > 0 || !revoked.complete) await printRevokedUsers(workspace, revoked, 'not in the plan');
