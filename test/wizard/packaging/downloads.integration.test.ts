@@ -9,6 +9,7 @@ import test from 'ava';
 import { installEtcdTools } from '../../../wizard/engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../../../wizard/engine/etcd-versions.js';
 import { downloadNode } from '../../../wizard/packaging/downloads.js';
+import { downloadBytes } from '../../../wizard/packaging/http.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { withMounts } from '../../support/mounts.js';
 import { freePorts } from '../../support/ports.js';
@@ -33,6 +34,19 @@ test.serial('a downloaded Node.js is verified, and then kept for runs without a 
   server.close().closeAllConnections();
   t.is(await readFile(await download(), 'utf8'), 'genuine');
   await t.throwsAsync(download('24.2.0'), { message: /^can't download http:/ });
+});
+
+test("a proxy's redirect is not taken for the server's", async (t) => {
+  const tunnels: (string | undefined)[] = [];
+  const proxy = createServer().on('connect', ({ url }, socket) => {
+    tunnels.push(url);
+    socket.end('HTTP/1.1 302 Found\r\nLocation: https://other.invalid/\r\nContent-Length: 0\r\n\r\n');
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => proxy.close().closeAllConnections());
+  process.env.https_proxy = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  await t.throwsAsync(downloadBytes('https://mirror.invalid/SHA256SUMS', AbortSignal.timeout(60_000)));
+  t.deepEqual(tunnels, ['mirror.invalid:443']);
 });
 
 judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs members on this machine', async (t) => {
