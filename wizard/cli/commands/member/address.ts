@@ -2,7 +2,7 @@
 
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
-import { isLoopback, urlHost } from '../../../plan/address.js';
+import { isLoopback, isUnspecified, urlHost } from '../../../plan/address.js';
 import { hasPeerNetwork, type Member, type NewMember, type Plan, peerHostOf } from '../../../plan/plan.js';
 import { addressFields, publicAddress } from '../../../plan/server-addresses.js';
 import { isLogin, parseServer } from '../../../plan/server-list.js';
@@ -54,7 +54,7 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
 /** The plan's rules would report this as a mistake in the file. @throws WizardError `plan-refused` */
 function refuseOtherNetwork({ cluster, members }: Plan, member: NewMember): void {
   const other = members.find(({ name }) => name !== member.name);
-  if (cluster.run !== 'local' || other === undefined) return;
+  if (cluster.run !== 'local' || other === undefined || isUnspecified(peerHostOf(member))) return;
   if (isLoopback(peerHostOf(other)) === isLoopback(peerHostOf(member))) return;
   throw new WizardError(
     'plan-refused',
