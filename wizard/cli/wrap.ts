@@ -21,7 +21,9 @@ export const wrapQuestion = (text: string, indent = 0): string => wrapText(text,
 /** From the program to the value of `--dir`, with no punctuation or other command between them. */
 const commandOnDir =
   /\(?(?:npx quorate|npm start --|quorate)(?: (?!quorate |npm )\S*[^\s,;:])+? --dir (?:\\'|'[^']*'|\S)+/;
-const wordOrCommand = new RegExp(`(?<=^| )(?:${commandOnDir.source}|[^ ]*)`, 'g');
+/** Another program's command with an option, after a colon. Where it ends is unknown, so the terminal wraps the rest. */
+const otherCommand = /(?<=: )(?:env|etcdctl|openssl|systemctl|journalctl|kubectl|kubeadm|read)(?: [a-z\d-]+){0,3} -.*/;
+const wordOrCommand = new RegExp(`(?<=^| )(?:${commandOnDir.source}|${otherCommand.source}|[^ ]*)`, 'g');
 
 /** A command with `--dir` counts as one word: pasted with a line break, it would act on the default DIR. */
 const wordsOf = (line: string): readonly string[] => line.match(wordOrCommand) ?? [];

@@ -28,6 +28,16 @@ test('a command within a sentence is not separated from its --dir', (t) => {
     t.is(layOutMessage(`run ${command}, then  wait`, page), `run\n${command},\nthen  wait`);
 });
 
+test("another program's command gets no line break", (t) => {
+  for (const command of [
+    "env -u ETCDCTL_USER ETCDCTL_ENDPOINTS='https://a:2379' etcdctl auth disable",
+    'openssl x509 -in server.crt -noout -text',
+    'etcdctl member update 1a --peer-urls=https://a:2380',
+    'journalctl --unit=quorate-portal --lines 20',
+  ])
+    t.is(layOutMessage(`to undo it: ${command}`, page), `to undo it:\n${command}`);
+});
+
 test('times are shown to the minute, except where they are copied', (t) => {
   t.is(shortenTimes('until 2030-01-02T03:04:05.678Z.'), 'until 2030-01-02 03:04 UTC.');
   for (const text of ['--until 2030-01-02T03:04:05Z', 'backups/2030-01-02T03:04:05Z', '2030-01-02T03:04:05Z.db'])
