@@ -13,6 +13,7 @@ import { rootTls } from '../client/versions.js';
 import { WizardError } from '../errors/errors.js';
 import type { SkippedCheck } from '../errors/skipped.js';
 import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
+import { moveIntoDirHint, runsOutsideDir } from '../runtime/local/adopted.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
@@ -50,7 +51,7 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
     return [doctorSkippedFinding(dir, 'certificates, this machine and the members', 'it has no CA yet')];
   const found = await asFarAsReadable(() => inspectOwn(plan, around));
   const host = await Promise.all([
-    portFindings(plan, dir),
+    (await runsOutsideDir(plan, dir)) ? [] : portFindings(plan, dir),
     writablePathFindings(dir),
     checkDiskSpace(dir),
     systemdUnitFindings(plan, dir),
@@ -113,7 +114,7 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
 }
 
 async function findLiveObstacle(plan: Plan, dir: string): Promise<string | undefined> {
-  if (await isStopped(plan, dir)) return 'they are stopped';
+  if ((await isStopped(plan, dir)) && !(await runsOutsideDir(plan, dir))) return 'they are stopped';
   return (await pathExists(join(dir, kitFiles(rootUserAndRole).certificate))) ? undefined : 'root has no certificate';
 }
 
@@ -157,7 +158,10 @@ function withoutPeerChain(result: VerificationResult): VerificationResult {
 async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const runtime = runtimeFor(plan);
   const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dir) : [];
-  return waiting.map((name) => doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means'));
+  const hint = (await runsOutsideDir(plan, dir)) ? moveIntoDirHint(dir) : undefined;
+  return waiting.map((name) =>
+    doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means', hint),
+  );
 }
 
 /** Reports an error that prevents further checks as a problem. */

@@ -154,7 +154,7 @@ const ownReasons = {
   'ca-not-imported': 'users get no client kits, and no certificate is renewed or revoked',
   'control-plane-outdated':
     'the API server loses its connection when its certificate expires, or when a CA rotation is finished',
-  'member-adopted': 'its certificates are not renewed until quorate deploy takes it over',
+  'member-adopted': 'its certificates are not renewed until Quorate takes it over',
   'members-differ': 'certificates and settings are generated for the members in the plan only',
   'versions-differ': 'the cluster uses only features of its oldest member; mixed versions are meant for upgrades',
   'version-strange': 'this may not be etcd, or a proxy may respond for it',

@@ -6,7 +6,7 @@ import { command, completeStoreHint } from './hints.js';
 const hints = (): Partial<Record<ClusterErrorCode, string>> => ({
   'user-empty': `auth is enabled: sign in with --cert and --key, or with --user. For an adopted etcd without --client-cert-auth, export QUORATE_PASSWORD and run ${command('adopt --user root')}`,
   'auth-failed': `wrong user name or password; the password is read from QUORATE_PASSWORD. If the one of an adopted etcd has changed: ${command('adopt --user root')}`,
-  'permission-denied': 'sign in as a user with the role root',
+  'permission-denied': 'sign in as a user with the role root: with --endpoints, give its --cert and --key, or --user',
   'invalid-auth-token': 'the login has expired: run the command again',
   unhealthy: `members refuse changes for 5 s after they connect: run the command again, or ${command('doctor')} if it still fails`,
   'no-space': `${command('recover')} frees space and clears the alarm, which stays raised after the quota was increased`,

@@ -78,7 +78,9 @@ export async function enforcementSteps(target: ProbeTarget, member: string): Pro
   const flags = (await asksForCertificate(target, member))
     ? ''
     : ', together with --client-cert-auth and --trusted-ca-file, which lock out clients without a certificate';
-  const byHand = { text: `to reject it, give each member a copy of ${crl} as its --client-crl-file${flags}` };
+  const byHand = {
+    text: `to reject it, give each member a copy of ${crl} as its --client-crl-file (etcd ignores flags if it has a configuration file)${flags}`,
+  };
   const takeover = { text: 'or let Quorate take over the members', command: ['deploy'] };
   return driver.control === 'ssh' ? [byHand, takeover] : [byHand];
 }

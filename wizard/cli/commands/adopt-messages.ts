@@ -63,7 +63,7 @@ export async function connectionHint(
   if (error.code === 'user-empty')
     return `this etcd signs users in by password: export ${passwordVariable} with root's, and add --user root`;
   if ((failures.includes('client-rejected') || failures.includes('closed')) && given.caKey !== undefined)
-    return `a member with --client-cert-allowed-hostname rejects Quorate's certificates until that flag is removed; if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
+    return `check that this is the client port, not the peer port; a member with --client-cert-allowed-hostname rejects Quorate's certificates until that flag is removed; if its clients have a CA of their own, use --cert and --key of one instead of --ca-key; then ${clientCaHint()}`;
   return undefined;
 }
 

@@ -131,8 +131,11 @@ export async function signIn(
   if (typeof user !== 'string') return undefined;
   const password = readSecretFromEnv(environment, passwordVariable);
   if (password === undefined) {
+    // etcdctl also takes NAME:PASSWORD, which must not be printed.
+    const [name] = user.split(':');
+    const note = name === user ? '' : '; --user takes only the name';
     const hint = `read -rs ${passwordVariable} && export ${passwordVariable}, then repeat the command`;
-    throw usageError(`${passwordVariable} is not set: it holds the password of ${user}`, hint);
+    throw usageError(`${passwordVariable} is not set: it holds the password of ${name}${note}`, hint);
   }
   if ((await client.auth.status({ signal })).enabled)
     client.useToken(await client.auth.authenticate(user, password, { signal }));

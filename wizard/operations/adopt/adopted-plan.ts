@@ -60,9 +60,12 @@ export function toPlanMembers(members: readonly RunningMember[]): Member[] {
 
 /** @throws like `toPlanMembers` */
 export function buildAdoptionPlan(running: RunningCluster): AdoptedPlan {
-  const { name, engine, members, access, external } = running;
+  const { name, engine, members, access } = running;
   const found = toPlanMembers(members);
   const allHere = found.length > 1 && found.every(({ host }) => isLoopback(host));
+  // Quorate's units allow one member per host.
+  const sharesHost = !allHere && new Set(found.map(({ host }) => host)).size < found.length;
+  const external = running.external ?? (sharesHost ? {} : undefined);
   const { declared } = toAccessDeclaration(access);
   const roles = declared.roles.filter((role) => isWhole(role, access));
   const known = new Set([rootUserAndRole, ...roles.map((role) => role.name)]);

@@ -12,6 +12,7 @@ import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
+import { runsOutsideDir } from '../../runtime/local/adopted.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Session } from '../../workspace/session.js';
@@ -94,11 +95,18 @@ export function describeOpenConnections(
   return new Map([...new Set(open.map(({ kind }) => kind))].map((kind) => [kind, describe(kind)]));
 }
 
-export function restartSteps(plan: Plan, open: readonly OpenConnections[], isDeployed: boolean): readonly NextStep[] {
+/** Whether a command of Quorate restarts the members, rather than their owner. */
+async function canRestartMembers(plan: Plan, dir: string): Promise<boolean> {
+  const { driver } = runtimeFor(plan);
+  return driver.control === 'processes' ? !(await runsOutsideDir(plan, dir)) : driver.isDeployed(dir);
+}
+
+export function restartSteps(plan: Plan, open: readonly OpenConnections[], canRestart: boolean): readonly NextStep[] {
   const text = `to close them, restart ${[...new Set(open.flatMap(({ members }) => members))].join(', ')}`;
+  if (!canRestart) return [{ text: `${text}, one at a time` }];
   if (runtimeFor(plan).driver.control === 'processes')
     return [{ text, shell: `${command('down')} && ${command('up -d')}` }];
-  return [isDeployed ? { text, command: ['deploy', '--restart'] } : { text: `${text}, one at a time` }];
+  return [{ text, command: ['deploy', '--restart'] }];
 }
 
 /** A warning for each kind, with the remedy. */
@@ -108,7 +116,7 @@ export async function openConnectionWarnings(
   open: readonly OpenConnections[],
 ): Promise<readonly string[]> {
   if (open.length === 0) return [];
-  const remedy = renderHint(restartSteps(plan, open, await runtimeFor(plan).driver.isDeployed(dir)));
+  const remedy = renderHint(restartSteps(plan, open, await canRestartMembers(plan, dir)));
   return [...describeOpenConnections(open).values()].map((what) => `${what}; ${remedy}`);
 }
 

@@ -14,6 +14,7 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
+import { runsOutsideDir } from '../../runtime/local/adopted.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { signingKeyFingerprint } from '../../workspace/dir-copy.js';
@@ -79,7 +80,10 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     services,
     isDeployed: await runtime.driver.isDeployed(dir),
     hasRun: await hasRun(dir),
-    awaitsTakeover: runtime.driver.control === 'ssh' && (await runtime.driver.foreignMembers(dir)).length > 0,
+    awaitsTakeover:
+      runtime.driver.control === 'ssh'
+        ? (await runtime.driver.foreignMembers(dir)).length > 0
+        : await runsOutsideDir(plan, dir),
     pendingOnHosts: await runtime.driver.pendingChanges(dir),
     outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),
     missingUsers: await usersMissingFromPlan(plan, dir, now()).catch(asUnreadable),

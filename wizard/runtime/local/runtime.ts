@@ -16,6 +16,7 @@ import { upCommandLine } from '../hints.js';
 import { settingsFile } from '../member-settings.js';
 import { checkPorts } from '../ports.js';
 import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
+import { moveIntoDirHint } from './adopted.js';
 import { rejectIfCopyIsRunning } from './copies.js';
 import { DataFolder } from './data-folder.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
@@ -39,9 +40,7 @@ const localTexts = ({ members }: Plan): RuntimeTexts => ({
     ? []
     : ['the members listen on this machine only: the control plane has to run here, too'],
   firstStart: () => ({ intro: 'next, to start it:', lines: [command('up --detach')] }),
-  adoption: (dir) => [
-    `to manage the members with ${command('up')} afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`,
-  ],
+  adoption: (dir) => [moveIntoDirHint(dir)],
   installLine: upCommandLine,
 });
 

@@ -154,7 +154,7 @@ judges.serial("kubeadm's certificates are renewed in its folder, with their keys
   await done('user add ann --role root');
   const revocation = await run('cert revoke ann --yes');
   t.is(revocation.code, 1);
-  t.regex(revocation.stderr, /of ann still works at node1\nhint: .* as its --client-crl-file; or enable auth/);
+  t.regex(revocation.stderr, /of ann still works at node1\nhint: .* as its --client-crl-file .*; or enable auth/);
   t.regex(await done('status'), /the revoked certificate of ann still works at node1/);
 
   const second = serials();

@@ -44,6 +44,7 @@ judges.test(
     // Without the CA's key all works that issues no certificates.
     const same = await run('access', 'plan');
     t.is(same.code, 0, same.stdout + same.stderr);
+    t.regex((await run('user', 'list')).stdout, /^old .* unknown$/m);
     const early = await run('apply');
     t.is(early.code, 1);
     t.regex(early.stderr, /quorate cert ca-import/);
@@ -57,6 +58,9 @@ judges.test(
     const put = `. '${dir}/users/new/new.env'; etcdctl put /app/x y`;
     t.is((await execute('sh', ['-c', put])).stdout, 'OK\n');
     t.is(await etcdctl('--user', 'old:secret', 'get', '/app/x'), '/app/x\ny\n');
+
+    t.regex((await run('up', '--detach')).stderr, /data is not in this folder\nhint: they can stay as they are/);
+    t.notRegex((await run('doctor')).stdout, /is in use|they are stopped|quorate deploy/);
 
     // As the command says at its end.
     await stop();

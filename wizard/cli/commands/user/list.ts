@@ -4,6 +4,7 @@ import { isAwaitingApproval, isPending } from '../../../access/records/decisions
 import type { InvitationWithId, IssuedCertificate } from '../../../access/records/invitations.js';
 import { readPortalUsers } from '../../../access/records/synchronize.js';
 import { hostAdminUri } from '../../../artifacts/members.js';
+import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { namesWithPassword } from '../../../operations/credentials/list.js';
@@ -43,16 +44,17 @@ export async function userListCommand(context: Context, given: Options<'user lis
   const latest = new Map(view.latest.map((each) => [each.name, each]));
   const withPassword = await namesWithPassword(plan, context.dir, now);
   const adopted = new Set(await currentAdoptedUsers(context.dir));
-  const users = await withDirLedger(context, (ledger) => {
-    const certificationOf = certifications(ledger, now);
-    return listedUsers(plan, report.users, withPassword).map((user) => ({
+  const listWith = (certificationOf: ReturnType<typeof certifications>) =>
+    listedUsers(plan, report.users, withPassword).map((user) => ({
       ...user,
       ...(isPasswordUnknown(user, adopted) && { passwordUnknown: true }),
       ...certificationOf(user, latest.get(user.name)),
       ...(view.stranded?.has(user.name) && { needsInvitation: true }),
       invitation: invitationOf(invitations.get(user.name), now),
     }));
-  });
+  const users = (await needsCaImport(plan, context.dir))
+    ? listWith(() => ({ validUntil: undefined }))
+    : await withDirLedger(context, (ledger) => listWith(certifications(ledger, now)));
   const soonest = expiringOf(given, now);
   const shown = users.filter(({ validUntil }) => soonest === undefined || (validUntil ?? '') < soonest);
   if (given.json === true) return terminal.json({ users: shown });
@@ -61,7 +63,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
     rolesText(user, report.unknown === undefined) || '-',
     user.key,
     user.passwordUnknown ? 'unknown' : user.password ? 'yes' : 'no',
-    certificateWords(user, now),
+    certificateWords(user, now, adopted.has(user.name) || user.key === 'existing' ? 'unknown' : 'none'),
   ]);
   terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
   if (shown.some(({ needsInvitation }) => needsInvitation))
@@ -184,13 +186,18 @@ interface Certification {
   readonly invitation: Invitation | undefined;
 }
 
-function certificateWords({ validUntil, revoked, invitation, needsInvitation }: Certification, now: Date): string {
+/** @param unrecorded the word for a user of whom the ledger has no certificate */
+function certificateWords(
+  { validUntil, revoked, invitation, needsInvitation }: Certification,
+  now: Date,
+  unrecorded: string,
+): string {
   const isInvited = invitation !== undefined && invitation.state !== 'ended';
   if (needsInvitation) return isInvited ? invitationWords[invitation.state] : 'needs a new invitation';
   const left = validUntil === undefined ? -1 : daysLeft({ notAfter: new Date(validUntil) }, now);
   if (left >= 0 && invitation?.state === 'open') return `${daysWords(left)}; invited again`;
   if (invitation !== undefined && (left < 0 || invitation.state !== 'ended')) return invitationWords[invitation.state];
-  return validUntil === undefined ? (revoked ? 'revoked' : 'none') : daysWords(left);
+  return validUntil === undefined ? (revoked ? 'revoked' : unrecorded) : daysWords(left);
 }
 
 const daysWords = (left: number): string => (left < 0 ? 'expired' : `${pluralize(left, 'day')} left`);

@@ -24,6 +24,7 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   else if (shown !== undefined) terminal.result(shown);
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
   terminal.done(`set the password of ${who}; it is ${place}`);
+  terminal.say('clients that have the old password fail until they get the new one');
   if (!workspace.engine.closesRevokedConnections)
     terminal.say('note: watches that were opened with the old password continue until the members restart');
   return reportVerifications(context.report, verifications);

@@ -15,6 +15,7 @@ import { removeUser, requireRemovableName, type UserRemoval } from '../../../ope
 import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { runsOutsideDir } from '../../../runtime/local/adopted.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
@@ -68,7 +69,8 @@ async function review(
   const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
   if (!isKnown && certificates === 0)
     report.say(`${name} is not in the plan and has no valid certificate; checking the store`);
-  if (!engine.closesRevokedConnections && runtime.driver.control === 'processes')
+  const canRestart = runtime.driver.control === 'processes' && !(await runsOutsideDir(plan, context.dir));
+  if (!engine.closesRevokedConnections && canRestart)
     report.say(`to close the open watches of ${name}, this restarts the members one at a time`);
   const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
   const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
@@ -135,7 +137,7 @@ async function lines(
 ): Promise<string[]> {
   return [
     ...(await describeCrlDistribution(plan, dir, { listed, delivered })),
-    store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).driver.isManaged(dir)) : '',
+    store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).driver.isDeployed(dir)) : '',
     stillWorks.some(({ kind }) => kind === 'password')
       ? `the password of ${name} works until the store is reached`
       : '',
