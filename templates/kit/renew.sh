@@ -116,7 +116,7 @@ report_first_run() {
 
 # $1 names the job, and $2 says what to do if it does not start. cron starts jobs on the minute.
 await_first_run() {
-  echo "waiting for $1 to run the first renewal" >&2
+  echo "waiting for $1 to run the first renewal, which can take two minutes" >&2
   wait_until 130 test -e .first-run/started || fail "$1 did not run, so this kit is not renewed automatically; $2"
   wait_until 300 test -e .first-run/ended || fail "the first renewal by $1 has not finished after 5 minutes"
   [ ! -e .first-run/succeeded ] || return 0

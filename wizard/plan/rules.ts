@@ -100,6 +100,7 @@ export const hostRule: ValidationRule<string> = (value) => {
   if (/^[a-z]+:\/\//i.test(value))
     return { what: `${quoteValue(value)} is a URL`, hint: 'write only the address or name, without https:// and port' };
   if (/^\[.*\]$/.test(value)) return { what: `${quoteValue(value)} has brackets`, hint: `write ${value.slice(1, -1)}` };
+  if (value.startsWith('*.')) return { what: `${quoteValue(value)} is a wildcard`, hint: 'write out each name' };
   if (value.includes('%'))
     return {
       what: `${quoteValue(value)} has a zone, which certificates can't contain`,

@@ -40,7 +40,7 @@ const releasedHints = { replace: 'member replace', restart: 'start the member ag
 const hostProblems: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/no space left|disk quota exceeded|ENOSPC/i, 'free some space on its disk'],
   [
-    /(?<!bind: |listen EACCES: )permission denied/i,
+    /(?<!bind: |listen EACCES: |auth: |etcdserver: )permission denied/i,
     'give the user that runs the member access to that path (chown, chmod)',
   ],
   [/read-only file system|file system is read-only|EROFS/i, 'check its file system, and mount it read-write'],

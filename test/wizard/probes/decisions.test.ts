@@ -4,7 +4,7 @@ import { sayCertificates } from '../../../wizard/cli/commands/status-tables.js';
 import { Terminal } from '../../../wizard/cli/terminal.js';
 import { gatewayFindings } from '../../../wizard/doctor/gateway.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
-import { meansLostData } from '../../../wizard/runtime/log-patterns.js';
+import { hostRemedy, meansLostData } from '../../../wizard/runtime/log-patterns.js';
 import { freePort } from '../../support/ports.js';
 
 for (const [code, text, isLost] of [
@@ -50,4 +50,10 @@ test('status has one line for many users whose certificates are fine, and a row 
   }));
   sayCertificates(terminal, certificates, new Date());
   t.regex(stdout.read(), /^CERTIFICATE.*\nuser u0 .*revoked\n29 certificates of users are fine, .* 101 days.*\n$/);
+});
+
+test("a client's denied request in a log is not taken for a file permission", (t) => {
+  for (const text of ['auth: permission denied', 'etcdserver: permission denied'])
+    t.is(hostRemedy({ text }), undefined);
+  t.regex(hostRemedy({ text: 'open /data/member: permission denied' }) ?? '', /chown/);
 });

@@ -67,7 +67,8 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
   return new Promise((resolve) => {
     child.once('exit', async (code, signal) => {
       const details = { name, code, signal };
-      if (code === 0) {
+      // After its shutdown, etcd raises the signal again.
+      if (code === 0 || signal === 'SIGTERM') {
         resolve(new WizardError('member-failed', `member ${name} was stopped by another command`, details));
         return;
       }
