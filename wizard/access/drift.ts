@@ -14,7 +14,13 @@ const readTimeoutMs = 5_000;
 
 /** Users and roles of a running cluster, or why they are unknown. */
 export type LiveAccess =
-  | { readonly facts: AccessFacts; readonly authIsOn: boolean; readonly passwords: readonly PasswordDifference[] }
+  | {
+      readonly facts: AccessFacts;
+      readonly authIsOn: boolean;
+      readonly passwords: readonly PasswordDifference[];
+      /** The auth revision before the facts were read. */
+      readonly revision?: number | undefined;
+    }
   | { readonly unknown: string };
 
 /** How users and roles of the running cluster differ from the plan, or why that is unknown. */
@@ -54,11 +60,12 @@ export async function readLiveAccess(
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {
     return await withRootClient(plan, dir, async (client) => {
-      const [{ enabled }, facts] = await withTimeout(readTimeoutMs, signal, (late) =>
-        Promise.all([client.auth.status({ signal: late }), observeAccess(client, plan, dir, late)]),
-      );
+      const { enabled, revision, facts } = await withTimeout(readTimeoutMs, signal, async (late) => {
+        const status = await client.auth.status({ signal: late });
+        return { ...status, facts: await observeAccess(client, plan, dir, late) };
+      });
       const passwords = await findPasswordDifferences(client.auth, asked, dir, signal);
-      return { authIsOn: enabled, facts, passwords };
+      return { authIsOn: enabled, facts, passwords, revision };
     });
   } catch (error) {
     signal.throwIfAborted();

@@ -11,16 +11,28 @@ export interface AccessScope {
   readonly roles?: readonly string[] | undefined;
 }
 
+/** All users with their roles. Any change of them increases the auth revision. */
+export interface UsersAtRevision {
+  /** Read before the users. etcd 3.4 reports none. */
+  readonly revision: number | undefined;
+  readonly users: UsersAndRoles['users'];
+}
+
 function unlessMissing(error: unknown): undefined {
   if (error instanceof ClusterError && error.code === 'user-not-found') return undefined;
   throw error;
 }
 
-/** Reads users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */
+/**
+ * Reads users and roles of a cluster.
+ * @param earlier saves the request for each user, if nothing has changed since
+ * @throws ClusterError: `permission-denied` unless the client is root or auth is disabled
+ */
 export async function readAccess(
   client: EtcdClient,
   signal: AbortSignal,
   scope: AccessScope = {},
+  earlier?: UsersAtRevision,
 ): Promise<UsersAndRoles> {
   const { auth } = client;
   const options = { signal };
@@ -31,8 +43,9 @@ export async function readAccess(
   ]);
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
     scope.roles?.includes(role) === false ? [] : (await auth.roleGet(role, options)).map(fromStoredPermission);
+  const isCurrent = earlier?.revision !== undefined && earlier.revision === (await auth.status(options)).revision;
   const found = await mapConcurrent(users, async (user) => {
-    const held = await auth.userGet(user, options).catch(unlessMissing);
+    const held = isCurrent ? earlier.users.get(user) : await auth.userGet(user, options).catch(unlessMissing);
     return held === undefined ? [] : [[user, held] as const];
   });
   const granted = new Map(found.flat());

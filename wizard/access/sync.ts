@@ -11,7 +11,7 @@ import { observedEvents } from './desired/observed.js';
 import { rolesOfNamedUsers } from './desired/roles.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
-import { type AccessScope, readAccess } from './live.js';
+import { type AccessScope, readAccess, type UsersAtRevision } from './live.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { applyAccess } from './reconcile.js';
 import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
@@ -25,6 +25,7 @@ export interface AccessSite {
   readonly store: EncryptedStore | undefined;
   readonly now: Date;
   readonly signal: AbortSignal;
+  readonly earlierUsers?: UsersAtRevision | undefined;
   read(): Promise<Authorities>;
   /** Rejects if these removed users must not be created again. */
   checkReadmission?(names: readonly string[]): Promise<void>;
@@ -48,7 +49,7 @@ async function read(
   const { client, store, now, signal } = site;
   const stored = store && (await readPortalRecords(store, users));
   const known = await site.read();
-  const live = await readAccess(client, signal, { users, roles: rolesOf(known) });
+  const live = await readAccess(client, signal, { users, roles: rolesOf(known) }, site.earlierUsers);
   const facts: AccessFacts = { ...known, store: live, records: stored?.records, now };
   return { facts, revisions: stored?.revisions ?? new Map<string, number>() };
 }

@@ -21,12 +21,12 @@ import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
 import { findAddedMembers } from '../member-state/added.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
-import { listAccessChanges } from './access.js';
+import { type AccessChangeList, listAccessChanges } from './access.js';
 import { manualMembers } from './member-phase/manual.js';
-import type { ChangeList, ListOptions } from './member-phase/phase.js';
+import type { ListOptions } from './member-phase/phase.js';
 import { memberPhaseOf } from './member-phase/phases.js';
 
-export interface PlannedApply extends ChangeList {
+export interface PlannedApply extends AccessChangeList {
   readonly live: LiveMembers;
   /** The members that have to join. */
   readonly added: readonly Member[];
@@ -119,7 +119,7 @@ export async function listChanges(
     changes.push(automaticChange('auth', 'change', 'users and roles', "not compared yet; are set to the plan's"));
   const silent = members.changes.length === 0 ? findSilentMembers(workspace, live) : [];
   const unknown = [...members.unknown, ...silent, ...(isExplained ? [] : access.unknown)];
-  return { ...observed, changes, unknown, unverified: members.unverified ?? [] };
+  return { ...observed, changes, unknown, unverified: members.unverified ?? [], storeUsers: access.storeUsers };
 }
 
 /** `status` observes these itself, and starts faster without their code. */

@@ -1,3 +1,4 @@
+import type { UsersAtRevision } from '../../access/live.js';
 import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
@@ -20,16 +21,19 @@ export function formatNames(names: readonly string[]): string {
   return names.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
 }
 
-/**
- * Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access.
- * @param updatesPortal whether to upload the roles of groups to a portal that lacks them
- */
+interface ReconcileOptions {
+  /** Whether to upload the roles of groups to a portal that lacks them. */
+  readonly updatesPortal?: boolean;
+  readonly earlierUsers?: UsersAtRevision | undefined;
+}
+
+/** Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access. */
 export async function reconcileUsersAndReport(
   workspace: Workspace,
-  { updatesPortal = false } = {},
+  { updatesPortal = false, earlierUsers }: ReconcileOptions = {},
 ): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
   const { plan, report } = workspace;
-  const result = await reconcileUsers(workspace);
+  const result = await reconcileUsers(workspace, earlierUsers);
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) report.say(line(formatNames(names)));

@@ -6,6 +6,7 @@ import { byName } from '../../access/desired/facts.js';
 import { isOfPortal } from '../../access/desired/user.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import { approvedUsers } from '../../access/history/log.js';
+import type { UsersAtRevision } from '../../access/live.js';
 import { type RemovedUser, readRoster } from '../../access/records/roster.js';
 import { hasPortal, type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { flattenPhases } from '../../access/steps.js';
@@ -85,7 +86,10 @@ const timeoutMs = 30_000;
  * With nothing to do it only reads, and needs neither DIR's lock nor the CA key.
  * @throws WizardError `files-refused`, `busy` · PkiError
  */
-export async function reconcileUsers(workspace: Workspace): Promise<UserReconcileResult> {
+export async function reconcileUsers(
+  workspace: Workspace,
+  earlierUsers?: UsersAtRevision,
+): Promise<UserReconcileResult> {
   const { plan, dir } = workspace;
   const now = workspace.now();
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
@@ -96,7 +100,7 @@ export async function reconcileUsers(workspace: Workspace): Promise<UserReconcil
   if (view.store === undefined) return failed;
 
   const known: KnownToDir = { view, removed, applied: await readAppliedPortal(workspace) };
-  const outcome = await reconcileStore(workspace, known, now);
+  const outcome = await reconcileStore(workspace, known, now, earlierUsers);
   const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(workspace, view, now);
   if (outcome === undefined) return { ...failed, revoked, list };
 
@@ -131,6 +135,7 @@ async function reconcileStore(
   workspace: Workspace,
   { view, removed, applied }: KnownToDir,
   now: Date,
+  earlierUsers: UsersAtRevision | undefined,
 ): Promise<AccessOutcome | undefined> {
   const { plan, dir, signal } = workspace;
   const override = {
@@ -140,7 +145,11 @@ async function reconcileStore(
   };
   const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
     const job = { plan, dir, now, signal: late };
-    const outcome = await updateGrants(client, { ...job, override }, { level: 'decisions', removals: true });
+    const outcome = await updateGrants(
+      client,
+      { ...job, override, earlierUsers },
+      { level: 'decisions', removals: true },
+    );
     await resetInheritedPasswords(client, job, outcome.change, removed);
     return outcome;
   };
