@@ -59,7 +59,7 @@ export {
   type TruststoreOptions,
 } from './bundles/pkcs12.js';
 export { type OutputFile, type WriteOutputOptions, writeOutputFiles } from './bundles/place.js';
-export { precheckKeyPair } from './bundles/precheck.js';
+export { precheckKeyPairs } from './bundles/precheck.js';
 export { type ErrorDetails, PkiError, type PkiErrorCode } from './errors.js';
 export {
   changeTimeOf,
@@ -126,6 +126,7 @@ export {
   inspectAuthority,
   inspectCertificate,
   inspectKeyPair,
+  keyPairInspector,
   readCertificate,
   servedChainFindings,
 } from './verify/inspect.js';

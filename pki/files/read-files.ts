@@ -1,5 +1,5 @@
-import { closeSync, lstatSync, openSync, readSync, type Stats, statSync } from 'node:fs';
-import { type FileHandle, open, readdir, realpath, statfs } from 'node:fs/promises';
+import { closeSync, lstatSync, openSync, readdirSync, readSync, type Stats, statSync } from 'node:fs';
+import { type FileHandle, open, realpath, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PkiError } from '../errors.js';
 import { ignoreMissing, withFileErrors } from './file-errors.js';
@@ -18,7 +18,11 @@ interface SizeLimit {
  * @throws PkiError `text-unreadable` for another encoding, `file-failed` for more than `bytesMax`
  */
 export async function readText(path: string, { bytesMax = textSizeMax }: SizeLimit = {}): Promise<string> {
-  const bytes = await readBytes(path, bytesMax);
+  return textOfFile(await readBytes(path, bytesMax), path, bytesMax);
+}
+
+/** Like `readText`, for what `readBytes` has returned. */
+export function textOfFile(bytes: Buffer, path: string, bytesMax: number): string {
   if (bytes.length <= bytesMax) return decodeText(bytes, path);
   const hint = 'check that this is the right file';
   const what = `${path} is too large: at most ${bytesMax} bytes are read`;
@@ -53,7 +57,7 @@ export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
   });
 
 function readSized(path: string, length: number): Buffer {
-  const bytes = Buffer.alloc(length);
+  const bytes = Buffer.allocUnsafe(length);
   const file = openSync(path, 'r');
   try {
     for (let at = 0; ; ) {
@@ -140,7 +144,7 @@ const isAppleDouble = (name: string): boolean => name.startsWith('._');
 
 /** The names in a folder. Empty if there is no folder. Omits temporary files of interrupted runs, and AppleDouble files. */
 export async function listFolder(path: string): Promise<string[]> {
-  const names = (await ignoreMissing(withFileErrors('list', path, () => readdir(path)))) ?? [];
+  const names = (await ignoreMissing(withFileErrors('list', path, async () => readdirSync(path)))) ?? [];
   return names.filter((name) => !isTemporary(name) && !isAppleDouble(name));
 }
 

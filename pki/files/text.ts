@@ -5,10 +5,12 @@ import { isUtf8 } from 'node:buffer';
 import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 
-const utf16Marks = { fffe: 'utf-16le', feff: 'utf-16be' } as const;
+function utf16Of(bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
+  return bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : undefined;
+}
 
-const utf16Of = (bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined =>
-  utf16Marks[bytes.toString('hex', 0, 2) as keyof typeof utf16Marks];
+export const hasUtf8Bom = (bytes: Buffer): boolean => bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
 
 /** Whether the text has the byte-order mark of UTF-16. etcd only accepts such text in its YAML. */
 export const hasUtf16Bom = (bytes: Buffer): boolean => utf16Of(bytes) !== undefined;
@@ -21,10 +23,10 @@ export const hasUtf16Bom = (bytes: Buffer): boolean => utf16Of(bytes) !== undefi
 export function decodeText(bytes: Buffer, where: string): string {
   const utf16 = utf16Of(bytes);
   if (utf16 !== undefined) return fromUtf16(bytes, utf16, where);
-  const body = bytes.toString('hex', 0, 3) === 'efbbbf' ? bytes.subarray(3) : bytes;
-  if (hasZeroInEachPair(body.subarray(0, 4)))
-    throw unreadable(where, 'is text in UTF-16 without a byte-order mark', body[0] === 0 ? 'UTF-16BE' : 'UTF-16LE');
+  const body = hasUtf8Bom(bytes) ? bytes.subarray(3) : bytes;
   if (body.includes(0)) {
+    if (hasZeroInEachPair(body.subarray(0, 4)))
+      throw unreadable(where, 'is text in UTF-16 without a byte-order mark', body[0] === 0 ? 'UTF-16BE' : 'UTF-16LE');
     const hint = body[0] === 0x30 ? derKeyHint(where) : 'use another file';
     throw new PkiError('text-unreadable', `${where} is a binary file, not text`, { where, hint });
   }

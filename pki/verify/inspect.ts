@@ -3,7 +3,7 @@
 import type { KeyPairPaths } from '../bundles/key-pair.js';
 import { PkiError } from '../errors.js';
 import { readText } from '../files/read-files.js';
-import { buildChain, readCertificates } from '../x509/bundle.js';
+import { buildChain, parseCertificates, readCertificateBytes } from '../x509/bundle.js';
 import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.js';
 import { type ChainOptions, chainFindings, leafOf } from './chain.js';
 import {
@@ -130,8 +130,24 @@ export interface InspectOptions extends KeyPairPaths {
  * Returns all problems that prevent the use of a key pair. Without problems, returns the days it is still valid. Never
  * throws for a finding.
  */
-export async function inspectKeyPair({ certificate, key, ca, now }: InspectOptions): Promise<Finding[]> {
-  const { findings, served, trusted } = await readChainAndCa(certificate, ca);
+export async function inspectKeyPair(options: InspectOptions): Promise<Finding[]> {
+  const inspect = await keyPairInspector(options.ca, options.now);
+  return inspect(options);
+}
+
+/** Returns an `inspectKeyPair` for many key pairs of one CA, whose file is read once. */
+export async function keyPairInspector(ca: string, now: Date): Promise<(paths: KeyPairPaths) => Promise<Finding[]>> {
+  const caFile = await readFile(ca, 'authority');
+  return ({ certificate, key }) => inspectWithCa({ certificate, key, ca, now }, caFile);
+}
+
+async function inspectWithCa(
+  { certificate, key, ca, now }: InspectOptions,
+  caFile: CertificateFile,
+): Promise<Finding[]> {
+  const { certificates: served, findings } = await readFile(certificate, 'certificate');
+  const trusted = caFile.certificates;
+  findings.push(...caFile.findings);
   const leaf = served === undefined ? undefined : leafOf(served);
   if (leaf !== undefined)
     findings.push(...dateFindings(leaf, certificate, now), ...nameFindings(leaf, certificate, {}));
@@ -167,12 +183,15 @@ export async function readChainAndCa(certificate: string, ca: string | undefined
   };
 }
 
-async function readFile(
-  path: string,
-  what: 'certificate' | 'authority',
-): Promise<{ readonly certificates?: ChainOptions['served']; readonly findings: Finding[] }> {
+interface CertificateFile {
+  readonly certificates?: ChainOptions['served'];
+  readonly findings: Finding[];
+}
+
+async function readFile(path: string, what: 'certificate' | 'authority'): Promise<CertificateFile> {
   try {
-    return { certificates: await readCertificates(path), findings: await serverPemFindings(path, what) };
+    const bytes = await readCertificateBytes(path);
+    return { certificates: parseCertificates(bytes, path), findings: serverPemFindings(bytes, path, what) };
   } catch (error) {
     if (error instanceof PkiError) return { findings: [unreadableFileFinding(error, path, what)] };
     throw error;

@@ -1,15 +1,17 @@
 import { dirname } from 'node:path';
 import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
-import { modeOf, readBytes, readText } from '../files/read-files.js';
+import { modeOf, readBytes, textOfFile, textSizeMax } from '../files/read-files.js';
+import { hasUtf8Bom, hasUtf16Bom } from '../files/text.js';
 import { type Certificate, keyPemMatches } from '../x509/certificate.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
 /** Checks that the key exists, belongs to the certificate, and can only be read by its owner. */
 export async function keyFindings(leaf: Certificate | undefined, path: string): Promise<Finding[]> {
   try {
-    const matches = keyPemMatches(await readText(path), path, leaf);
-    const findings = await serverPemFindings(path, 'key');
+    const bytes = await readBytes(path, textSizeMax);
+    const matches = keyPemMatches(textOfFile(bytes, path, textSizeMax), path, leaf);
+    const findings = serverPemFindings(bytes, path, 'key');
     if (leaf !== undefined && !matches) {
       const hint = 'use the key that was issued with the certificate, or issue a new certificate';
       findings.push(errorFinding(path, 'key-mismatch', 'it is not the key of the certificate', hint));
@@ -63,20 +65,18 @@ export function unreadableFileFinding(
 // Finds certificate and key files that we read, but Go and OpenSSL do not: they need PEM, in which each BEGIN line is a
 // line of its own, without a byte-order mark.
 
-const sizeMax = 4 * 1024 ** 2;
 const begins = /-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----/g;
 const blocks = /^-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[ \t\r]*\n[^-]*^-----END [A-Z ]+-----[ \t\r]*$/gm;
 
-/** Returns at most one finding about a file that exists and was read. */
-export async function serverPemFindings(path: string, file: 'certificate' | 'key' | 'authority'): Promise<Finding[]> {
-  const bytes = await readBytes(path, sizeMax);
+/** Returns at most one finding about the content of a file. */
+export function serverPemFindings(bytes: Buffer, path: string, file: 'certificate' | 'key' | 'authority'): Finding[] {
   const what = file === 'key' ? file : 'certificate';
   const code = file === 'authority' ? 'authority-skipped' : (`${file}-unreadable` as const);
-  if (bytes.toString('hex', 0, 3) === 'efbbbf') {
+  if (hasUtf8Bom(bytes)) {
     const message = `it begins with a byte-order mark, so servers find no ${what} in it`;
     return [{ code, severity: 'error', message, path, hint: `sed -i '1s/^\\xef\\xbb\\xbf//' ${shellWord(path)}` }];
   }
-  if (/^(fffe|feff)/.test(bytes.toString('hex', 0, 2))) {
+  if (hasUtf16Bom(bytes)) {
     const hint = `iconv -f UTF-16 -t UTF-8 ${shellWord(path)} >NEW && mv NEW ${shellWord(path)}`;
     return [{ code, severity: 'error', message: 'it is text in UTF-16, which servers do not read', path, hint }];
   }

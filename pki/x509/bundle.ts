@@ -44,13 +44,18 @@ const bundleSizeMax = 4_194_304;
  * @throws PkiError `certificate-unreadable`, or a file error
  */
 export async function readCertificates(path: string): Promise<readonly [Certificate, ...Certificate[]]> {
+  return parseCertificates(await readCertificateBytes(path), path);
+}
+
+/** @throws PkiError `certificate-unreadable` if the file is too large, or a file error */
+export async function readCertificateBytes(path: string): Promise<Buffer> {
   const bytes = await readBytes(path, bundleSizeMax);
   const code = 'certificate-unreadable';
   if (bytes.length > bundleSizeMax) {
     const hint = 'use a file that only contains certificates';
     throw new PkiError(code, `${path} has more than ${bundleSizeMax} bytes`, { where: path, hint });
   }
-  return parseCertificates(bytes, path);
+  return bytes;
 }
 
 /** Like readCertificates, for the content of a file. @throws PkiError `certificate-unreadable` */

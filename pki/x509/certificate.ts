@@ -3,6 +3,7 @@
 
 import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
+import { ecKeyOfCertificate, ecKeyOfPrivatePem } from './ec-encoding.js';
 import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.js';
 import { checkName, type NameKind, type SubjectName } from './names.js';
 import type { ExtendedUsage } from './profiles.js';
@@ -46,7 +47,7 @@ const signatures = new TextCache<boolean>(2 * 1024 ** 2);
 const keyMatches = new TextCache<boolean>(1024 ** 2);
 
 /** Digests keep the caches small, and private keys out of them. */
-const pairKey = (one: string, other: string): string => hash('sha256', one, 'base64') + hash('sha256', other, 'base64');
+const pairKey = (one: string, other: string): string => hash('sha256', `${one.length} ${one}${other}`, 'base64');
 
 /**
  * Parses the first certificate in `pem`; `where` names its source in messages. @throws PkiError
@@ -164,10 +165,7 @@ export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate,
   return signatures.getOrCompute(pairKey(leaf.pem, ca.pem), () => verifySignature(leaf, ca));
 }
 
-export const isSignatureKnown = (leaf: Certificate, ca: Certificate): boolean =>
-  signatures.get(pairKey(leaf.pem, ca.pem)) !== undefined;
-
-/** For a caller that has made the same checks as `isSignedBy`. */
+/** For a caller that has other proof of what `isSignedBy` checks. */
 export function rememberSignedBy(leaf: Certificate, ca: Certificate): void {
   signatures.getOrCompute(pairKey(leaf.pem, ca.pem), () => true);
 }
@@ -205,6 +203,11 @@ export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certific
   return publicKeyDer(own).equals(publicKeyDer(key));
 }
 
+function hasSameEcPoint(keyPem: string, { pem }: Pick<Certificate, 'pem'>): boolean {
+  const point = ecKeyOfPrivatePem(keyPem)?.point;
+  return point !== undefined && point === ecKeyOfCertificate(toX509Certificate(pem, 'the certificate').raw)?.point;
+}
+
 /** Like `keyMatchesCertificate`, for a private key in PEM. False without a certificate. @throws PkiError `key-unreadable` */
 export function keyPemMatches(
   keyPem: string,
@@ -212,6 +215,7 @@ export function keyPemMatches(
   certificate: Pick<Certificate, 'pem'> | undefined,
 ): boolean {
   return keyMatches.getOrCompute(pairKey(keyPem, certificate?.pem ?? ''), () => {
+    if (certificate !== undefined && hasSameEcPoint(keyPem, certificate)) return true;
     const key = keyFromPem(keyPem, where);
     return certificate !== undefined && keyMatchesCertificate(key, certificate);
   });
@@ -235,7 +239,10 @@ export function isKeyPair(certificatePem: string, keyPem: string): boolean {
 /** Undefined for a key of a type that we do not generate, or that this Node.js can't read. */
 export function certificateKeyType({ pem }: Pick<Certificate, 'pem'>): KeyType | undefined {
   try {
-    return typesOfKeys.getOrCompute(pem, () => keyTypeOf(toX509Certificate(pem, 'the certificate').publicKey));
+    return typesOfKeys.getOrCompute(pem, () => {
+      const { raw, publicKey } = toX509Certificate(pem, 'the certificate');
+      return ecKeyOfCertificate(raw)?.type ?? keyTypeOf(publicKey);
+    });
   } catch {
     return undefined;
   }

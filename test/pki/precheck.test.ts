@@ -1,32 +1,88 @@
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import test from 'ava';
-import { isSignedBy, precheckKeyPair, readCertificate, readExistingKeyPair, writeKeyPair } from '#pki';
-import { isSignatureKnown } from '../../pki/x509/certificate.js';
+import test, { type ExecutionContext } from 'ava';
+import { type Certificate, isSignedBy, precheckKeyPairs, readExistingKeyPair } from '#pki';
+import { derOfPem, ledgerEntry } from '../../pki/authority/authority.js';
+import { certificateKeyType, keyPemMatches, parseCertificate, publicKeyOf } from '../../pki/x509/certificate.js';
+import { ecKeyOfCertificate, ecKeyOfPrivatePem } from '../../pki/x509/ec-encoding.js';
 import { toPem } from '../../pki/x509/pem.js';
-import { bench } from './setting.js';
+import { bench, now } from './setting.js';
 
-test('checks in advance vouch neither for another CA, nor for files that change afterwards', async (t) => {
-  const { folder, issue, authority } = await bench(t);
-  const ca = authority.certificate;
-  const paths = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
-  await writeKeyPair(paths, await issue());
-  await precheckKeyPair(paths, ca);
-  const leaf = await readCertificate(paths.certificate);
-  t.true(isSignatureKnown(leaf, ca));
-  t.true(isSignedBy(leaf, ca));
+function edited({ pem }: Certificate, edit: (der: Buffer) => unknown): Certificate {
+  const der = derOfPem(pem);
+  edit(der);
+  return parseCertificate(toPem('CERTIFICATE', der), 'edited');
+}
 
-  const namesake = (await bench(t)).authority.certificate;
-  await precheckKeyPair(paths, namesake);
-  t.false(isSignedBy(leaf, namesake));
+/** The signature of the first is always verified, so the tests change the second. */
+async function twoKeyPairs(t: ExecutionContext) {
+  const { authority, write } = await bench(t);
+  const { ledger, certificate: ca } = authority;
+  const first = await write('first');
+  const second = await write('second');
+  const passes = async (leaf: Certificate, issuer = ca): Promise<boolean> => {
+    await writeFile(second.certificate, leaf.pem);
+    await precheckKeyPairs([first, second], issuer, ledger);
+    return isSignedBy(leaf, issuer);
+  };
+  const record = (leaf: Certificate, more = {}): Promise<void> =>
+    ledger.adopt({ ...ledgerEntry('client', leaf), ...more }, derOfPem(leaf.pem), now);
+  return { ca, first, second, leaf: parseCertificate(second.issued.certificatePem, 'second'), passes, record };
+}
 
-  await writeFile(paths.key, (await issue()).keyPem);
-  t.is((await readExistingKeyPair(paths)).key, 'differs');
-
-  const damaged = Buffer.from(new X509Certificate(leaf.pem).raw);
-  damaged.subarray(-8).reverse();
-  await writeFile(paths.certificate, toPem('CERTIFICATE', damaged));
-  await precheckKeyPair(paths, ca);
-  t.false(isSignedBy(await readCertificate(paths.certificate), ca));
+test('the ledger vouches only for the exact bytes that it recorded at issuing', async (t) => {
+  const { leaf, passes, record } = await twoKeyPairs(t);
+  const withSerial = (end: string): Certificate =>
+    edited(leaf, (der) => der.write(end, der.indexOf(leaf.serial, 0, 'hex') + 4));
+  t.true(await passes(leaf));
+  t.false(await passes(edited(leaf, (der) => der.subarray(-8).reverse())));
+  t.false(await passes(withSerial('unknown')));
+  await record(withSerial('found'), { foundAt: 'found.crt' });
+  t.false(await passes(withSerial('found')));
+  await record(withSerial('recorded'));
+  t.true(await passes(withSerial('recorded')), 'its signature is not verified');
 });
+
+test('the ledger vouches for no other CA, even with the same name and key identifier', async (t) => {
+  const { ca, leaf, passes, record } = await twoKeyPairs(t);
+  const other = await twoKeyPairs(t);
+  t.false(await passes(leaf, other.ca));
+  await record(other.leaf);
+  t.false(await passes(other.leaf));
+  const keyOf = (each: Certificate) => publicKeyOf(each)?.export({ type: 'spki', format: 'der' }) as Buffer;
+  const withOtherKey = edited(ca, (der) => der.set(keyOf(other.ca), der.indexOf(keyOf(ca))));
+  t.false(await passes(leaf, withOtherKey));
+});
+
+test('checks in advance hide neither unreadable files nor later changes', async (t) => {
+  const { first, second, leaf, passes } = await twoKeyPairs(t);
+  await writeFile(first.key, 'damaged');
+  t.true(await passes(leaf));
+  await t.throwsAsync(readExistingKeyPair(first), { code: 'key-unreadable' });
+  await writeFile(second.key, first.issued.keyPem);
+  t.is((await readExistingKeyPair(second)).key, 'differs');
+});
+
+function verdictOf(matches: () => boolean): boolean | 'unreadable' {
+  try {
+    return matches();
+  } catch {
+    return 'unreadable';
+  }
+}
+
+for (const keyType of ['ecdsa-p256', 'ecdsa-p384'] as const)
+  test(`a key of type ${keyType} is judged as by OpenSSL, whichever character is changed`, async (t) => {
+    const { certificatePem, keyPem } = await (await bench(t, keyType)).issue();
+    const certificate = parseCertificate(certificatePem, 'issued');
+    const x509 = new X509Certificate(certificate.pem);
+    t.is(certificateKeyType(certificate), keyType);
+    t.is(ecKeyOfPrivatePem(keyPem)?.type, keyType);
+    t.deepEqual(ecKeyOfCertificate(x509.raw), ecKeyOfPrivatePem(keyPem));
+    for (let at = 0; at < keyPem.length; at += 1) {
+      const changed = `${keyPem.slice(0, at)}B${keyPem.slice(at + 1)}`;
+      const expected = verdictOf(() => x509.checkPrivateKey(createPrivateKey(changed)));
+      const found = verdictOf(() => keyPemMatches(changed, 'key', certificate));
+      t.is(found, expected, `character ${at}`);
+    }
+  });

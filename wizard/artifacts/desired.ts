@@ -5,7 +5,7 @@ import { runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../workspace/layout.js';
 import { privateFolderMode, publicFolderMode } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
-import { type Artifact, handlerOf } from './kinds.js';
+import { type Artifact, phaseOf } from './kinds.js';
 import { kitArtifacts } from './kit.js';
 import { memberAltNames, memberArtifacts } from './members.js';
 import { portalArtifacts } from './portal.js';
@@ -80,5 +80,5 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
     ...clusterFiles,
     ...portalArtifacts(plan),
   ];
-  return [authorityArtifact(plan, issues), ...all].sort((a, b) => handlerOf(a).phase - handlerOf(b).phase);
+  return [authorityArtifact(plan, issues), ...all].sort((a, b) => phaseOf(a) - phaseOf(b));
 }

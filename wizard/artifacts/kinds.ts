@@ -30,4 +30,6 @@ export type Artifact = Parameters<(typeof kinds)[keyof typeof kinds]['title']>[0
 export const handlerOf = (artifact: Artifact): ArtifactHandler =>
   createHandler(kinds[artifact.kind] as unknown as ArtifactKind<Artifact, unknown>, artifact);
 
+export const phaseOf = ({ kind }: Artifact): number => kinds[kind].phase;
+
 export const artifactTitle = (artifact: Artifact): string => handlerOf(artifact).title;

@@ -67,6 +67,12 @@ function certificateOf(plan: Plan, user: User): Artifact {
   return { kind: 'key-pair', keyPath: files.key, keyType: user.keyType ?? plan.pki.keyType, ...common };
 }
 
+/** The part of `kitArtifacts` that has the certificates. It saves rendering the README and the settings for etcdctl. */
+export const kitCredentials = (plan: Plan, user: User): Artifact[] => [
+  certificateOf(plan, user),
+  ...(hasApplication(user) ? applicationArtifacts(plan, user) : []),
+];
+
 /** @param dir absolute */
 export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
   const files = kitFiles(user.name);
@@ -75,8 +81,7 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
     { kind: 'folder', path: kitFolder(user.name), mode: privateFolderMode },
     ...(user.password ? [{ kind: 'password', path: files.password, user: user.name } as const] : []),
     { kind: 'trust', path: files.ca, withServerCas: true },
-    certificateOf(plan, user),
-    ...(hasApplication(user) ? applicationArtifacts(plan, user) : []),
+    ...kitCredentials(plan, user),
     {
       kind: 'file',
       path: files.environment,

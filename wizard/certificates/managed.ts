@@ -17,8 +17,9 @@ import {
 } from '#pki';
 import { desiredArtifacts } from '../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/certificate.js';
+import { kitCredentials } from '../artifacts/kit.js';
 import { WizardError } from '../errors/errors.js';
-import type { Plan } from '../plan/plan.js';
+import { kitUsersOf, type Plan } from '../plan/plan.js';
 import { findProfile } from '../plan/profiles.js';
 import { isLongLivedProfile, untilCaExpires } from '../plan/validity.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -47,7 +48,8 @@ export interface ManagedCertificate extends CertificateRef {
 /** Lists the certificates of the plan, users first, then those created by `cert issue`. Reads none of them. */
 export async function listCertificates(plan: Plan, dir: string): Promise<readonly CertificateRef[]> {
   const names = new Map(plannedCertificates(plan, '').map(({ certificate, name }) => [certificate, name]));
-  const planned = desiredArtifacts(plan, dir).filter(
+  const ofKits = kitUsersOf(plan).flatMap((user) => kitCredentials(plan, user));
+  const planned = [...ofKits, ...desiredArtifacts(plan, dir, new Set())].filter(
     (artifact) => artifact.kind === 'key-pair' || artifact.kind === 'certificate',
   );
   return [...planned, ...(await issuedArtifacts(plan, dir))].map((artifact) => ({

@@ -1,19 +1,25 @@
 import { join } from 'node:path';
-import { authorityState, precheckKeyPair } from '#pki';
+import { authorityState, PkiError, precheckKeyPairs } from '#pki';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
+import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 
 /** A few signatures are not worth reading the files once more. */
 const minUsers = 10;
 
-/** Call it before checks of all client kits. It verifies their signatures on several cores, which those checks can't. */
+/** Call it before checks of all client kits. It saves them from verifying the certificates that the ledger has. */
 export async function precheckKits(plan: Plan, dir: string): Promise<void> {
   const users = kitUsersOf(plan);
   const ca = users.length < minUsers ? undefined : await authorityState(join(dir, pkiFolder));
   if (ca?.state !== 'whole') return;
-  await mapConcurrent(users, ({ name }) => {
+  const pairs = users.map(({ name }) => {
     const { certificate, key } = kitFiles(name);
-    return precheckKeyPair({ certificate: join(dir, certificate), key: join(dir, key) }, ca.certificate);
+    return { certificate: join(dir, certificate), key: join(dir, key) };
   });
+  try {
+    await withDirLedger({ dir }, (ledger) => precheckKeyPairs(pairs, ca.certificate, ledger));
+  } catch (error) {
+    // Without a readable ledger, every signature is verified.
+    if (!(error instanceof PkiError)) throw error;
+  }
 }

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 
 // Paths in DIR, relative to it. Users' scripts rely on them.
 
@@ -102,7 +102,8 @@ export const upkeepFiles = { settings: 'upkeep.json', certificate: 'admin.crt', 
 /** The files of a user's kit, relative to DIR. */
 export const kitFiles = (user: string) => {
   const folder = kitFolder(user);
-  const at = (name: string): string => join(folder, name);
+  // With thousands of users, normalising each path again is slow.
+  const at = (name: string): string => folder + sep + name;
   return {
     ca: at('ca.crt'),
     certificate: at(`${user}.crt`),

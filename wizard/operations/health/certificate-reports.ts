@@ -1,7 +1,7 @@
 // The certificates of a status report.
 
 import { join } from 'node:path';
-import { daysLeft, inspectKeyPair, readCertificate } from '#pki';
+import { daysLeft, type Finding, type KeyPairPaths, keyPairInspector, readCertificate } from '#pki';
 import type { InventoryEntry, Observation } from '../../certificates/due.js';
 import { needsRenewal } from '../../certificates/due.js';
 import { endpointOfUrl, fetchServed } from '../../certificates/inventory/served.js';
@@ -44,13 +44,10 @@ export function reportEntry(entry: InventoryEntry, now: Date, reason = entry.rea
 async function faultOf(
   { where, keyPath, reason }: InventoryEntry,
   dir: string,
-  ca: string,
-  now: Date,
+  inspect: (paths: KeyPairPaths) => Promise<readonly Finding[]>,
 ): Promise<string | undefined> {
   if (reason !== undefined || keyPath === undefined || where.startsWith(issuedFolder(''))) return reason;
-  const findings = await inspectKeyPair({ certificate: join(dir, where), key: join(dir, keyPath), ca, now }).catch(
-    unobserved,
-  );
+  const findings = await inspect({ certificate: join(dir, where), key: join(dir, keyPath) }).catch(unobserved);
   if ('reason' in findings) return findings.reason;
   return findings.find(
     ({ code, severity }) => severity === 'error' && code !== 'expired' && !code.startsWith('authority'),
@@ -63,10 +60,10 @@ export async function reportInventory(
   dir: string,
   now: Date,
 ): Promise<readonly CertificateReport[]> {
-  const ca = await trustBundlePath(dir);
+  const inspect = await keyPairInspector(await trustBundlePath(dir), now);
   return mapConcurrent(
     inventory.filter((each) => each.kind !== 'device' || each.standing === 'unknown' || needsRenewal(each)),
-    async (each) => reportEntry(each, now, await faultOf(each, dir, ca, now)),
+    async (each) => reportEntry(each, now, await faultOf(each, dir, inspect)),
   );
 }
 
