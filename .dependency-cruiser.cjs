@@ -37,6 +37,7 @@ const layersByFolder = {
       'process-limits',
       'given-files',
       'logger',
+      'shell-word',
       'metrics',
     ],
   ],
