@@ -33,6 +33,18 @@ export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<vo
   throw new WizardError('files-refused', what, { hint });
 }
 
+/** @throws WizardError `files-refused` */
+export async function readOriginal(dir: string, { from, title, keyPair }: CopyArtifact): Promise<string> {
+  const original = resolve(dir, from);
+  const text = await readTextIfPresent(original);
+  if (text === undefined) {
+    const hint = 'write it there, with mode 0600, or correct the path in the plan';
+    throw new WizardError('files-refused', `there is no ${title}: ${original}`, { hint });
+  }
+  if (keyPair !== undefined) await checkKeyPair(dir, keyPair);
+  return text;
+}
+
 export interface Seen {
   readonly copy: string;
   readonly original: string | undefined;
@@ -51,15 +63,8 @@ export const copyKind: ArtifactKind<CopyArtifact, Seen> = {
     seen.original === undefined || seen.original === seen.copy
       ? undefined
       : { action: 'replace', because: 'the original has changed' },
-  make: async ({ dir }, { path, from, title, keyPair }) => {
-    const original = resolve(dir, from);
-    const text = await readTextIfPresent(original);
-    if (text === undefined) {
-      const hint = 'write it there, with mode 0600, or correct the path in the plan';
-      throw new WizardError('files-refused', `there is no ${title}: ${original}`, { hint });
-    }
-    if (keyPair !== undefined) await checkKeyPair(dir, keyPair);
-    await replaceFile(join(dir, path), text, privateMode);
+  make: async ({ dir }, artifact) => {
+    await replaceFile(join(dir, artifact.path), await readOriginal(dir, artifact), privateMode);
     return [];
   },
 };
