@@ -7,6 +7,7 @@ import { quoteShell } from '#templates';
 import { runCli } from '../../wizard/bin/program.js';
 import { reportError } from '../../wizard/cli/report.js';
 import { Terminal } from '../../wizard/cli/terminal.js';
+import { watchDir } from './refusals.js';
 
 /** The bin. */
 export const main = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
@@ -34,15 +35,24 @@ async function endOf(child: ChildProcessWithoutNullStreams): Promise<Ended> {
   return { code, stdout, stderr };
 }
 
+/** What the command adds to an error under NODE_DEBUG=quorate. */
+const errorCodeLine = /^QUORATE \S+: error code (\S+)\n/m;
+
 export function start(
   args: readonly string[],
   input: string | Buffer = '',
   environment: NodeJS.ProcessEnv = {},
   program = main,
 ): Running {
-  const child = spawn(process.execPath, [program, ...args], { env: withoutTerminal(environment) });
+  const checkRefusal = watchDir(args, environment);
+  const env = withoutTerminal({ NODE_DEBUG: 'quorate', ...environment });
+  const child = spawn(process.execPath, [program, ...args], { env });
   child.stdin.end(input);
-  return { ended: endOf(child), kill: (signal) => child.kill(signal) };
+  const ended = endOf(child).then(({ code, stdout, stderr }) => {
+    checkRefusal(errorCodeLine.exec(stderr)?.[1], stderr);
+    return { code, stdout, stderr: stderr.replace(errorCodeLine, '') };
+  });
+  return { ended, kill: (signal) => child.kill(signal) };
 }
 
 /** Runs quorate without a terminal, as a process of its own. */
@@ -90,12 +100,18 @@ export async function runHere(
   const { signal } = new AbortController();
   // As main.ts does: calls that are under way listen.
   setMaxListeners(0, signal);
+  const checkRefusal = watchDir(args, environment);
+  let errorCode: string | undefined;
   const code = await runCli({
     args,
     environment: withoutTerminal(environment),
     terminal,
     signal,
     now: () => new Date(Date.now() + daysAhead * 86_400_000),
-  }).catch((error: unknown) => reportError(terminal, error));
+  }).catch((error: NodeJS.ErrnoException) => {
+    errorCode = error.code;
+    return reportError(terminal, error);
+  });
+  checkRefusal(errorCode, stderr.text());
   return { code, stdout: stdout.text(), stderr: stderr.text() };
 }

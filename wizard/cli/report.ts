@@ -1,3 +1,4 @@
+import { debuglog } from 'node:util';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { formatPlanFinding, type PlanFinding } from '../errors/finding.js';
 import { storeErrorHint } from '../errors/store-hints.js';
@@ -8,6 +9,9 @@ import type { Terminal } from './terminal.js';
 
 /** Wrong usage of quorate itself, and of `quorate serve`. */
 const usageCodes: ReadonlySet<string> = new Set(['usage', 'flag-refused']);
+
+/** Prints with NODE_DEBUG=quorate. */
+const debug = debuglog('quorate');
 
 interface Explained extends Error {
   readonly code: string;
@@ -42,6 +46,7 @@ export function reportError(terminal: Terminal, error: unknown): ExitCode {
     terminal.say(hintLine(terminal, 'this is a bug in quorate: please report it with the lines above'));
     return exitCodes.failed;
   }
+  debug('error code %s', error.code);
   const findings = error.findings ?? [];
   for (const finding of findings.slice(0, findingsMax)) printPlanFinding(terminal, finding);
   if (findings.length > findingsMax) terminal.say(`and ${findings.length - findingsMax} more`);
