@@ -13,15 +13,24 @@ const { closeSync, openSync, readdirSync, readFileSync, statSync } = fs;
 const interruptions: ReadonlySet<string> = new Set([
   'authority-waiting',
   'cancelled',
+  'connection-failed',
   'disk-full',
   'file-failed',
   'host-failed',
   'member-failed',
+  'no-leader',
+  'timeout',
   'unverified',
 ]);
 
 /** Interruptions whose released code is also that of refusals. Repeating the command continues them. */
-const interruptionTexts = [/is still in the store/, /the change is saved/, /did not load the new certificates yet/];
+const interruptionTexts = [
+  /is still in the store/,
+  /the change is saved/,
+  /did not load the new certificates yet/,
+  // apply revokes first, also if a member then fails to start.
+  /not in the plan any more/,
+];
 
 /** Running members and portals write these. Closing LMDB's lock file would also release this process's locks on it. */
 const volatilePaths = /^(run|data|portal-state)$|\.mdb-lock$/;

@@ -16,7 +16,6 @@ import { finishCaSwap } from '../workspace/rotation-stage.js';
 import { type ArtifactChange, artifactPhases } from './artifact.js';
 import { updateBundles } from './bundles.js';
 import { desiredArtifacts } from './desired.js';
-import { readOriginal } from './kinds/copy.js';
 import { type Artifact, handlerOf } from './kinds.js';
 import { requirePeerDomainKept } from './members.js';
 import { needsCaImport } from './missing-ca.js';
@@ -181,24 +180,17 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
 
 /** Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key. */
 async function prepare(run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
-  await requireOriginals(run.dir, steps);
   const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));
+  const written = new Set(
+    steps.flatMap(({ artifact }) => ('keyPath' in artifact ? [artifact.path, artifact.keyPath] : artifact.path)),
+  );
+  for (const { checkInput } of made) await checkInput(run.dir, written);
   const issuing = made.filter(({ phase }) => phase === artifactPhases.certificates);
   if (issuing.length > 0) {
     const compromised = await requireRevocationRecords(run.dir);
     for (const { checkKey } of issuing) await checkKey(run.dir, compromised);
   }
   await made.find(({ prepare }) => prepare !== undefined)?.prepare?.(run);
-}
-
-/** Checks the files to copy, except those that this run writes first. */
-async function requireOriginals(dir: string, steps: readonly ApplyStep[]): Promise<void> {
-  const written = new Set(
-    steps.flatMap(({ artifact }) => (artifact.kind === 'key-pair' ? [artifact.path, artifact.keyPath] : artifact.path)),
-  );
-  for (const { action, artifact } of steps)
-    if (artifact.kind === 'copy' && action !== 'restrict' && !written.has(artifact.from))
-      await readOriginal(dir, artifact);
 }
 
 function resumption(pid: number | undefined, left: number): string {

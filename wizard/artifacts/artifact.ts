@@ -59,6 +59,8 @@ export interface ArtifactKind<Artifact, Seen> {
   readonly compare: (artifact: Artifact, seen: Seen, reference: PkiState) => ArtifactChange | undefined;
   /** Throws if `make` would refuse the key. Called before anything is written, for every step that issues a certificate. */
   readonly checkKey?: (dir: string, artifact: Artifact, compromised: ReadonlySet<string>) => Promise<void>;
+  /** Throws if `make` would lack a file. Called before anything is written, with the paths that the run will write. */
+  readonly checkInput?: (dir: string, artifact: Artifact, written: ReadonlySet<string>) => Promise<void>;
   /** Prompts for secrets. Called before anything is written, for the first step that needs them. */
   readonly prepare?: (run: ArtifactRunContext, artifact: Artifact) => Promise<unknown>;
   /** Creates, replaces or removes it. If the process is killed, it is complete or absent. @returns notes for the user, if any */
@@ -89,6 +91,7 @@ export function createHandler<Artifact extends { readonly path: string }, Seen>(
         seen === undefined ? createChange : (kind.compare(artifact, seen, reference) ?? restricted);
     },
     checkKey: (dir: string, compromised: ReadonlySet<string>) => kind.checkKey?.(dir, artifact, compromised),
+    checkInput: (dir: string, written: ReadonlySet<string>) => kind.checkInput?.(dir, artifact, written),
     prepare: prepare && ((run: ArtifactRunContext) => prepare(run, artifact)),
     /** @returns notes for the user */
     take: async (run: ArtifactRunContext, action: ArtifactChange['action']): Promise<readonly string[]> => {

@@ -13,8 +13,7 @@ import { rootTls } from '../client/versions.js';
 import { WizardError } from '../errors/errors.js';
 import type { SkippedCheck } from '../errors/skipped.js';
 import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
-import { moveIntoDirHint, runsOutsideDir } from '../runtime/local/adopted.js';
-import { isStopped, runtimeFor } from '../runtime/runtimes.js';
+import { isStopped, runsOutsideDir, runtimeFor } from '../runtime/runtimes.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { accessDriftFindings, userCertificateFindings } from './access.js';
@@ -158,7 +157,7 @@ function withoutPeerChain(result: VerificationResult): VerificationResult {
 async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const runtime = runtimeFor(plan);
   const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dir) : [];
-  const hint = (await runsOutsideDir(plan, dir)) ? moveIntoDirHint(dir) : undefined;
+  const hint = (await runsOutsideDir(plan, dir)) ? runtime.texts.adoption(dir).join('; ') : undefined;
   return waiting.map((name) =>
     doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means', hint),
   );

@@ -34,7 +34,7 @@ export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<vo
 }
 
 /** @throws WizardError `files-refused` */
-export async function readOriginal(dir: string, { from, title, keyPair }: CopyArtifact): Promise<string> {
+async function readOriginal(dir: string, { from, title, keyPair }: CopyArtifact): Promise<string> {
   const original = resolve(dir, from);
   const text = await readTextIfPresent(original);
   if (text === undefined) {
@@ -63,6 +63,9 @@ export const copyKind: ArtifactKind<CopyArtifact, Seen> = {
     seen.original === undefined || seen.original === seen.copy
       ? undefined
       : { action: 'replace', because: 'the original has changed' },
+  checkInput: async (dir, artifact, written) => {
+    if (!written.has(artifact.from)) await readOriginal(dir, artifact);
+  },
   make: async ({ dir }, artifact) => {
     await replaceFile(join(dir, artifact.path), await readOriginal(dir, artifact), privateMode);
     return [];

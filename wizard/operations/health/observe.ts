@@ -14,7 +14,7 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
-import { runsOutsideDir } from '../../runtime/local/adopted.js';
+import { runsOutsideDir } from '../../runtime/runtimes.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { signingKeyFingerprint } from '../../workspace/dir-copy.js';

@@ -1,17 +1,25 @@
 // An adopted cluster on this machine runs as its owner started it, until its data is moved into DIR.
 
 import { join } from 'node:path';
+import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { isAdopted } from '../../workspace/adoption.js';
 import { dataFolder } from '../../workspace/layout.js';
 import { wasMember } from './known-members.js';
 
-/** Whether the plan's local members are processes that Quorate has never started, and so can't stop or restart. */
-export async function runsOutsideDir({ cluster, members }: Plan, dir: string): Promise<boolean> {
-  if (cluster.run !== 'local' || !(await isAdopted(dir))) return false;
+/** Call it if no member has data. @throws WizardError `member-failed` if that is because they were only adopted */
+export async function refuseUnmovedData({ members }: Plan, dir: string): Promise<void> {
+  if (!(await isAdopted(dir))) return;
   const started = await Promise.all(members.map(({ name }) => wasMember(dir, name)));
-  return !started.includes(true);
+  if (started.includes(true)) return;
+  throw new WizardError(
+    'member-failed',
+    'the adopted members run by other means, and their data is not in this folder',
+    {
+      hint: `they can stay as they are. Or, ${moveIntoDirHint(dir)}`,
+    },
+  );
 }
 
 export const moveIntoDirHint = (dir: string): string =>

@@ -9,7 +9,7 @@ import { dataFolder } from '../../workspace/layout.js';
 import type { Session } from '../../workspace/session.js';
 import { checkPorts, portFault } from '../ports.js';
 import type { MemberFault } from '../runtime.js';
-import { moveIntoDirHint, runsOutsideDir } from './adopted.js';
+import { refuseUnmovedData } from './adopted.js';
 import { ignoredSettingWarnings } from './ignored-settings.js';
 import { dataState } from './member-data.js';
 import { dataFault, tooFewMembersError } from './member-faults.js';
@@ -38,7 +38,7 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
   const states = await Promise.all(members.map((member) => dataState(plan, dir, member)));
   const hasBegun = states.includes('there');
   if (options.newCluster === true) checkAllEmpty(options, states);
-  else if (!hasBegun && (await runsOutsideDir(plan, dir))) throw adoptedDataError(dir);
+  else if (!hasBegun) await refuseUnmovedData(plan, dir);
   const known = options.newCluster === true ? [] : await present(idle.map((each) => dataFault(plan, dir, each)));
   const ofData = leaving === undefined ? known : withLeaving(known, leaving, members.length);
   if (ofData.length === members.length && states.every((state) => state === 'missing')) throw allDataLostError(options);
@@ -65,11 +65,6 @@ function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): 
   const hint = `${command('up')} starts the cluster with this data; to discard it, move ${folder} away first`;
   throw new WizardError('usage', `--new-cluster is for members without data, and there is data in ${folder}`, { hint });
 }
-
-const adoptedDataError = (dir: string): WizardError =>
-  new WizardError('member-failed', 'the adopted members run by other means, and their data is not in this folder', {
-    hint: `they can stay as they are. Or, ${moveIntoDirHint(dir)}`,
-  });
 
 function allDataLostError({ plan }: Pick<UpOptions, 'plan'>): WizardError {
   const of = plan.members.length === 1 ? 'the only member' : `all ${plan.members.length} members`;

@@ -15,8 +15,7 @@ import { removeUser, requireRemovableName, type UserRemoval } from '../../../ope
 import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
-import { runsOutsideDir } from '../../../runtime/local/adopted.js';
-import { runtimeFor } from '../../../runtime/runtimes.js';
+import { runsOutsideDir, runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import { withDirLedger } from '../../../workspace/authority.js';
 import type { Workspace } from '../../../workspace.js';
