@@ -194,7 +194,7 @@ for (const commonName of hostileCommonNames) {
 }
 
 const refusedRequest = test.macro<[string, Partial<LeafRequest>, FieldFinding['field'], RegExp]>({
-  title: (_, what) => `a request with ${what} is refused`,
+  title: (_, what) => `issuing a certificate with ${what} is refused`,
   async exec(t, _, request, field, reason) {
     const { issue, authority } = await bench(t);
     const error = await t.throwsAsync<PkiError>(issue(request), { code: 'request-refused' });
