@@ -44,7 +44,13 @@ const observations = ['localMembers', 'hasRun', 'lineage', 'unconfirmedRevocatio
 );
 
 /** Commands copy a portal's new records into these before they decide. Their own changes also show in kits, the CRL or the plan. */
-const portalCopies = [historyFile, `${stateFile} portalKeys`, 'pki/ledger.mdb'];
+const portalCopies = [
+  historyFile,
+  `${stateFile} portalKeys`,
+  'pki/ledger.mdb',
+  'pki-old/ledger.mdb',
+  'pki-next/ledger.mdb',
+];
 
 const roster = `${stateFile} users`;
 
@@ -138,6 +144,8 @@ export function watchDir(
     running.delete(command);
     if (errorCode === undefined || interruptions.has(errorCode) || command.overlapped) return;
     if (interruptionTexts.some((text) => text.test(stderr))) return;
+    // A leak is recorded although the rotation has to wait for a member.
+    if (args.includes('--new-keys') && stderr.includes(' is stopped: ')) return;
     const changed = changesBetween(before, new Map(fingerprintsIn(command.dir)));
     if (changed.length > 0)
       throw new Error(

@@ -90,7 +90,7 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
     return true;
   }
 
-  await requireReadyMembers(options);
+  await requireReadyMembers(options, outset);
   const installNextCa = await prepareCaIfNeeded(options, outset);
   if (outset.stage === 'none') await recordFoundCertificates(plan, dir, now());
   if (outset.isNewLeak) await recordLeak(options);
@@ -132,12 +132,15 @@ async function findReasonNotToStart(
   return undefined;
 }
 
-/** @throws WizardError `rotation` */
-async function requireReadyMembers(options: RotateOptions): Promise<void> {
+/**
+ * A leak is recorded even while a member is stopped, so that no later run keeps the leaked keys.
+ * @throws WizardError `rotation`
+ */
+async function requireReadyMembers(options: RotateOptions, { isNewLeak }: Outset): Promise<void> {
   const { plan, dir, runtime } = options;
   const why = await invalidity(options, pkiFolder);
-  if (why === undefined) await requireUniformState(options);
-  else if (!runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
+  if (why === undefined && !isNewLeak) await requireUniformState(options);
+  if (why !== undefined && !runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: `${command('down')}, then run the same command again` });
   }

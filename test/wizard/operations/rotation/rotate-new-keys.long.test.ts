@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { createAuthority } from '#pki';
 import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
@@ -103,7 +104,9 @@ test('--new-keys is remembered after an interruption, and replaces a new CA that
   if (pid === undefined) return t.fail('m3 is not running');
   process.kill(pid, 'SIGKILL');
   await eventually('m3 has exited', () => (isAlive(pid) ? undefined : true));
-  await exits(t, cluster, 1, ...rotateCa);
+  // As a rotation leaves it that is killed after its first step.
+  const next = { folder: cluster.at('pki-next'), commonName: 'demo CA 2', days: 3650, now: new Date() };
+  await (await createAuthority({ ...next, keyType: 'ecdsa-p384' })).close();
   const leak = copyOut(cluster, '.');
   await exits(t, cluster, 1, ...rotateCa, '--new-keys');
   await exits(t, cluster, 0, 'up', '-d');
