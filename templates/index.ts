@@ -15,6 +15,8 @@ export {
   etcdctlSources,
   type KitShell,
   kitEnvironment,
+  kitLoader,
+  kitLoaderFile,
   kitLoginLine,
   kitPowerShell,
   kitPreamble,

@@ -31,7 +31,7 @@ const titleComment = ({ user, cluster }: KitSettings): string =>
 const pathWord = (path: string): string =>
   path.includes('/') ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`;
 
-/** The commands before the settings of a NAME.env. Kits are validated against these exact lines. */
+/** The commands that prepare a shell for a kit's settings. Kits are validated against these exact lines. */
 export const kitPreamble: readonly string[] = [
   '# Forgets the password of a kit that was loaded before. The second line is for fish.',
   `! command -v unset >/dev/null || eval 'test -z "\${ETCDCTL_CERT:-}" || unset ETCDCTL_USER ETCDCTL_PASSWORD'`,
@@ -50,6 +50,26 @@ export function kitEnvironment(kit: KitSettings, preamble = kitPreamble): string
   };
   const lines = Object.entries(variables).map(([name, word]) => `export ${name}=${word}`);
   return [titleComment(kit), ...preamble, ...lines, ''].join('\n');
+}
+
+export const kitLoaderFile = 'load.sh';
+
+/**
+ * Loads a kit from the portal. Its NAME.env has to do without the preamble: users renew with their own Quorate, and
+ * releases up to 0.5.0 refuse commands in that file.
+ * @param folder where the kit is installed; undefined before that
+ */
+export function kitLoader(user: string, folder?: string): string {
+  const inKit = (file: string): string => `"$QUORATE_KIT_FOLDER"/${quoteShellIfNeeded(file)}`;
+  return `# Sets up etcdctl in the shell that sources this file. The settings are in ${oneLine(user)}.env.
+${kitPreamble.join('\n')}
+export QUORATE_KIT_FOLDER=${folder === undefined ? '"$PWD"' : quoteShell(folder)}
+# A copy of this folder uses its own files. Only bash and zsh know which file they are sourcing.
+test -r ${inKit(`${user}.env`)} || export QUORATE_KIT_FOLDER="$PWD"
+! command -v declare >/dev/null || eval 'test ! -f "\${BASH_SOURCE:-$0}" || QUORATE_KIT_FOLDER=$(CDPATH= cd -- "$(dirname -- "\${BASH_SOURCE:-$0}")" >/dev/null && pwd)'
+. ${inKit(`${user}.env`)}
+export ETCDCTL_CACERT=${inKit('ca.crt')} ETCDCTL_CERT=${inKit(`${user}.crt`)} ETCDCTL_KEY=${inKit(`${user}.key`)}
+`;
 }
 
 /** Makes etcdctl sign in with the password that is beside the certificate. It follows the other settings. */
@@ -77,11 +97,11 @@ export function kitPowerShell(kit: KitSettings): string {
   return [titleComment(kit), ...powerShellSettings(kit, folder), ''].join('\r\n');
 }
 
-/** Loads the settings of the kit in a folder. Only kits from the portal have a file for PowerShell. */
-export const loadKitLine = (folder: string, user: string, shell: KitShell = 'sh'): string =>
-  shell === 'sh'
-    ? `. ${quoteShellIfNeeded(`${folder}/${user}.env`)}`
-    : `cd ${quotePowerShell(folder)}; Get-Content ${user}.ps1 -Raw | Invoke-Expression`;
+/** Loads the settings of the kit in a folder. @param file NAME.env, or load.sh or NAME.ps1 of a kit from the portal */
+export const loadKitLine = (folder: string, file: string): string =>
+  file.endsWith('.ps1')
+    ? `cd ${quotePowerShell(folder)}; Get-Content ${file} -Raw | Invoke-Expression`
+    : `. ${quoteShellIfNeeded(`${folder}/${file}`)}`;
 
 /** The command with which a user tests a kit. It never writes, because any key may be in use, and prints no values. */
 export function kitTestCommand(example: KitExample | undefined, shell: KitShell = 'sh'): string {

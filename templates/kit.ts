@@ -16,6 +16,8 @@ export interface Kit extends KitSettings {
   /** The user created the private key, so it is not in the kit. */
   readonly keyIsElsewhere: boolean;
   readonly environmentFile: string;
+  /** What a shell sources instead of NAME.env. */
+  readonly loaderFile?: string;
   /** The password file, if the user has a password. */
   readonly passwordFile?: string;
   /** Whether the certificate does not sign in, so that every client needs the password. */
@@ -55,7 +57,7 @@ function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
 /** The settings for etcdctl in the folder where the kit was unpacked. */
 const settings = (kit: Kit): string => `In sh, bash, zsh and fish:
 
-${commands(loadKitLine('.', kit.user))}
+${commands(loadKitLine('.', kit.loaderFile ?? `${kit.user}.env`))}
 
 In PowerShell:
 

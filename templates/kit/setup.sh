@@ -54,6 +54,9 @@ write_paths() {
     -e "s|^\(export ETCDCTL_CERT=\).*|\1$replacement/$name.crt|" \
     -e "s|^\(export ETCDCTL_KEY=\).*|\1$replacement/$name.key|" "./$name.env" >.new
   mv -f .new "./$name.env"
+  cp -p load.sh .new
+  sed "s|^\(export QUORATE_KIT_FOLDER=\).*|\1$replacement|" load.sh >.new
+  mv -f .new load.sh
 }
 
 wants_renewal() {
@@ -92,7 +95,7 @@ test_kit() {
     return
   fi
   printf '$ %s\n' "${example:?}"
-  if { log=$(sh -c ". \"./\$1.env\" && $example" sh "$name" 2>&1 >&3 </dev/null); } 3>&1; then
+  if { log=$(sh -c ". ./load.sh && $example" 2>&1 >&3 </dev/null); } 3>&1; then
     echo "connected to ${cluster:?} as $name"
     return
   fi
@@ -120,4 +123,4 @@ printf '%s\n' "your key and certificate are in $PWD"
 [ ! -e renew.sh ] || set_up_renewal
 [ "$mode" = script ] || test_kit
 echo "a service has to reload the certificate after each renewal: see README.md in that folder"
-printf '%s\n' "to use $cluster as $name:" "  cd $here && . ./$name.env"
+printf '%s\n' "to use $cluster as $name:" "  cd $here && . ./load.sh"

@@ -2,6 +2,8 @@ import {
   etcdctlSources,
   type Kit,
   kitEnvironment,
+  kitLoader,
+  kitLoaderFile,
   kitPowerShell,
   kitReadme,
   kitTestCommand,
@@ -10,7 +12,6 @@ import {
 } from '#templates';
 import { readableExample } from '../access/example.js';
 import { formatPermissions } from '../access/format-keys.js';
-import { addRelocation } from '../artifacts/kit-relocation.js';
 import type { EffectivePermissions } from '../client/permissions.js';
 import { portalLink } from '../operations/portal/contact.js';
 import { withShellVariables } from '../operations/portal/script.js';
@@ -90,7 +91,8 @@ function renderSetupFiles(kit: Kit): Readonly<Record<string, string>> {
     ([variable, value]) => `$${variable} = ${quotePowerShell(value)}\n`,
   );
   return {
-    [`${name}.env`]: addRelocation(kitEnvironment(kit), name),
+    [kitLoaderFile]: kitLoader(name),
+    'README.md': kitReadme({ ...kit, loaderFile: kitLoaderFile }),
     '.setup.ps1': variables.join('') + templateFile('kit/setup.ps1'),
     '.setup.sh': withShellVariables(templateFile('kit/setup.sh'), forSh),
   };

@@ -125,7 +125,7 @@ export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(jo
 
 /** The folder that the lines of the last page install the kit in. */
 export const pageKitFolder = ({ home }: TestPortal, lines: string): string =>
-  join(home, /\. ~\/(\S+)\/\S+\.env$/.exec(lines)?.[1] ?? '');
+  join(home, /\. ~\/(\S+)\/load\.sh$/.exec(lines)?.[1] ?? '');
 
 /** Like a browser, never overwrites an earlier download. */
 export async function saveDownload({ home }: TestPortal, download: Download): Promise<void> {

@@ -45,7 +45,7 @@ export async function exampleCommandLines(
   const status = command('status');
   if (isDirect && !usesMlDsa(plan) && (await findInPath('etcdctl')))
     return [
-      loadKitLine(terminal.path(join(dir, kitFolder(user.name))), user.name),
+      loadKitLine(terminal.path(join(dir, kitFolder(user.name))), `${user.name}.env`),
       `etcdctl ${put ?? 'endpoint health'}`,
       status,
     ];

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
-import { kitLoginLine, kitPreamble, quoteShell, quoteShellIfNeeded } from '#templates';
+import { kitLoader, kitLoaderFile, kitLoginLine, kitPreamble, quoteShell, quoteShellIfNeeded } from '#templates';
 import { removeKitLookup } from '../../artifacts/kit-location.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { WizardError } from '../../errors/errors.js';
@@ -16,6 +16,8 @@ export interface KitFolder {
   readonly ca: string;
   readonly certificate: string;
   readonly key: string;
+  /** The name of the file that a Unix shell sources. */
+  readonly shellFile: string;
 }
 
 const pathsIn = (folder: string, name: string) => ({
@@ -45,7 +47,16 @@ export async function findKit(folder: string): Promise<KitFolder> {
     throw tampered(`${join(folder, environment)} has an unexpected line: ${quoteValue(unexpected)}`);
   const [, endpoints = ''] = /^export ETCDCTL_ENDPOINTS='?([^'\n]*)'?$/m.exec(settings) ?? [];
   const { ca, certificate, key } = pathsIn(folder, name);
-  return { name, folder, endpoints: endpoints.split(',').filter((each) => each !== ''), ca, certificate, key };
+  const shellFile = names.includes(kitLoaderFile) && names.includes('portal.url') ? kitLoaderFile : environment;
+  return {
+    name,
+    folder,
+    endpoints: endpoints.split(',').filter((each) => each !== ''),
+    ca,
+    certificate,
+    key,
+    shellFile,
+  };
 }
 
 /** Allows only comments and quoted settings, because a shell will source the file. */
@@ -70,7 +81,7 @@ const noKit = (what: string, cause?: unknown): WizardError =>
  * @throws PkiError `file-exists`, `key-unreadable` · WizardError `files-refused` if the key is missing or doesn't match
  */
 export async function installKitKey(
-  { name, folder, key, certificate }: KitFolder,
+  { name, folder, key, certificate, shellFile }: KitFolder,
   keyFile: string | undefined,
 ): Promise<void> {
   const given = keyFile === undefined ? undefined : await readText(keyFile);
@@ -86,6 +97,7 @@ export async function installKitKey(
   if (found !== undefined && found.commonName !== name)
     throw tampered(`${certificate} is for ${quoteValue(found.commonName)}, not for ${name}`);
   if (given !== undefined && (await readTextIfPresent(key)) !== given) await writeNewFile(key, given, privateMode);
+  if (shellFile === kitLoaderFile) await updateLoader(folder, name);
   const { ca, environment } = pathsIn(folder, name);
   const settings = await readText(environment);
   const paths = { CACERT: ca, CERT: certificate, KEY: key };
@@ -101,6 +113,13 @@ export async function installKitKey(
   // The README first, because the settings still contain the old path.
   await updateReadme(folder, settings);
   await replaceFile(environment, own, privateMode);
+}
+
+/** Replaces the whole file, so that a shell sources nothing that was put into the kit on its way. */
+async function updateLoader(folder: string, name: string): Promise<void> {
+  const path = join(folder, kitLoaderFile);
+  const loader = kitLoader(name, folder);
+  if ((await readText(path)) !== loader) await replaceFile(path, loader, privateMode);
 }
 
 /** Changes the paths in the README's commands. */

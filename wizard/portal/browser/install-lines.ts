@@ -11,7 +11,7 @@ export interface Download {
 type Lines = Readonly<Record<'sh' | 'powershell', string>>;
 
 export const loadLines = ({ name, folder }: Download): Lines => ({
-  sh: `. ~/${folder}/${name}.env`,
+  sh: `. ~/${folder}/load.sh`,
   powershell: `cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`,
 });
 

@@ -1,6 +1,7 @@
 // The key and the client kit. The private key is created here, and only put into the downloaded file.
 
 import { strToU8, zipSync } from 'fflate';
+import { addKitLookup } from '../../artifacts/kit-location.js';
 import { installLines, loadLines, markSetupScript } from './install-lines.js';
 import { requireElement, setElementText, setListItems } from './page.js';
 
@@ -61,7 +62,12 @@ export function presentKit(
     file.startsWith('.setup.') ? markSetupScript(text, download) : text,
   ]);
   // The scripts are last, so that they are missing from a partly unpacked folder.
-  const all = Object.entries<string>({ ...files, [`${name}.key`]: privateKey, ...Object.fromEntries(setup) });
+  const all = Object.entries<string>({
+    ...files,
+    [`${name}.env`]: addKitLookup(files[`${name}.env`] ?? ''),
+    [`${name}.key`]: privateKey,
+    ...Object.fromEntries(setup),
+  });
   // Unix, with modes: only their user can read the files.
   const options = { os: 3, attrs: 0o100600 << 16 };
   const zipped = zipSync(

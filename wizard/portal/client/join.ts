@@ -18,6 +18,7 @@ import {
   replaceFile,
   writeNewFile,
 } from '#pki';
+import { kitLoaderFile } from '#templates';
 import { deviceIdOf } from '../../access/records/devices.js';
 import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
@@ -57,6 +58,7 @@ const kitFilesOf = (name: string): readonly string[] => [
   'renew-kit.ps1',
   'ca.crt',
   'README.md',
+  kitLoaderFile,
   `${name}.env`,
   `${name}.ps1`,
   `${name}.crt`,

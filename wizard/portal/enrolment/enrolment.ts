@@ -46,7 +46,7 @@ export interface JoinedKit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
   /**
-   * The setup scripts, and a NAME.env that replaces the one in `files`: `quorate join` up to 0.5.0 refuses its commands.
+   * The setup scripts, load.sh, and a README that uses it: `quorate join` up to 0.5.0 saves none of them.
    * Portals up to that release send neither this nor `powerShellExample`.
    */
   readonly setupFiles?: Readonly<Record<string, string>>;

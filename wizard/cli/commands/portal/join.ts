@@ -64,7 +64,7 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
   const connected = await testConnection(context, folder, cluster);
   if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
   terminal.done(`${scheduling === 'scheduled' ? 'it renews automatically' : `valid for ${validity}`}; next:`);
-  terminal.sayCommands(firstCommands(kit, folder));
+  terminal.sayCommands(await firstCommands(kit, folder));
   await explainMissingClient(terminal);
   if (isRenewable) explainRenewal(terminal, folder, scheduling);
   else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
@@ -149,7 +149,7 @@ async function joinWithToken(
   if (given.json === true) terminal.json({ name: kit.name, folder });
   else terminal.result(folder);
   terminal.done(`signed in as ${kit.name}; next:`);
-  terminal.sayCommands(firstCommands(kit, folder));
+  terminal.sayCommands(await firstCommands(kit, folder));
 }
 
 /** Asks again for a code that was mistyped at the prompt. */

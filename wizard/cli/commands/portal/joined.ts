@@ -51,8 +51,14 @@ export async function offerRenewal(
   return 'failed';
 }
 
-export const firstCommands = ({ name, example, powerShellExample = example }: JoinedKit, folder: string): string =>
-  `${loadKitLine(folder, name, shell)}\n${isWindows ? powerShellExample : example}`;
+export async function firstCommands(
+  { name, example, powerShellExample = example }: JoinedKit,
+  folder: string,
+): Promise<string> {
+  if (isWindows) return `${loadKitLine(folder, `${name}.ps1`)}\n${powerShellExample}`;
+  const { shellFile } = await findKit(folder);
+  return `${loadKitLine(folder, shellFile)}\n${example}`;
+}
 
 export async function explainMissingClient(terminal: Terminal): Promise<void> {
   if ((await findInPath(isWindows ? 'etcdctl.exe' : 'etcdctl')) !== undefined) return;

@@ -38,7 +38,7 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   if (given.json === true) terminal.json({ name, folder, trials });
   else printKitChecks(terminal, trials);
   if (trials.some(({ outcome }) => outcome === 'failed')) return exitCodes.failed;
-  terminal.say(`next: ${loadKitLine(folder, name)}`);
+  terminal.say(`next: ${loadKitLine(folder, found.shellFile)}`);
   return exitCodes.done;
 }
 
