@@ -1,7 +1,9 @@
 import type { ProposalId } from '../apply/command.js';
 import { noMember, type Term } from '../numbers.js';
 import type { ProposeResult } from '../raft/core.js';
-import type { DriverDependencies, Proposal } from './parts.js';
+import type { Entry } from '../raft/types.js';
+import { ApplyWindow } from './apply-window.js';
+import type { DriverDependencies, DriverOptions, Proposal } from './parts.js';
 
 /**
  * Limit for the commands in one proposal to raft, which a follower forwards as one message. A single command may exceed
@@ -12,12 +14,13 @@ const proposalBytesMax = 1 << 20;
 type BacklogParts = Pick<DriverDependencies, 'raft' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'>;
 
 /**
- * Proposals that raft has not accepted yet, because there is no leader, leadership is being transferred, or this follower
- * has forwarded a full window. Their callers have deadlines.
+ * Proposals that raft has not accepted yet, because there is no leader, leadership is being transferred, or a window is
+ * full. Their callers have deadlines.
  */
 export class ProposalBacklog {
   readonly #parts: BacklogParts;
   readonly #windowBytes: number;
+  readonly #applyWindow: ApplyWindow;
   #isWindowFull = false;
   #commands: readonly Proposal[] = [];
   #changes: readonly Proposal[] = [];
@@ -25,7 +28,8 @@ export class ProposalBacklog {
   /** The last command that raft has accepted in each term. */
   readonly #lastOfTerm = new Map<Term, ProposalId>();
 
-  constructor(parts: BacklogParts, windowBytes: number) {
+  constructor(parts: BacklogParts, { windowBytes, tickMs }: DriverOptions) {
+    this.#applyWindow = new ApplyWindow(tickMs);
     this.#parts = parts;
     this.#windowBytes = windowBytes;
   }
@@ -36,9 +40,14 @@ export class ProposalBacklog {
   }
 
   /** Frees the commands whose callers are gone, also while none can be proposed. */
-  sweep(): void {
+  tick(): void {
+    this.#applyWindow.tick(this.waitsForWindow);
     this.#commands = this.#stillAwaited(this.#commands);
     this.#arrived = this.#stillAwaited(this.#arrived);
+  }
+
+  applied({ data }: Entry, tookMs: number): void {
+    this.#applyWindow.record(data.length, tookMs);
   }
 
   add(proposal: Proposal): void {
@@ -76,26 +85,25 @@ export class ProposalBacklog {
       this.#commands.length === 0 ? this.#arrived : [...this.#commands, ...this.#arrived],
     );
     this.#arrived = [];
-    let room = this.#roomInWindow(waiting);
-    while (waiting.length > 0 && room > 0) {
-      const batch = firstBatch(waiting, Math.min(room, proposalBytesMax));
+    let proposedBytes = this.#parts.awaitedBytes() - bytesOf(waiting);
+    const bytesMax = Math.min(this.#forwardedBytesMax, this.#applyWindow.bytes);
+    while (waiting.length > 0 && proposedBytes < bytesMax) {
+      const batch = firstBatch(waiting, Math.min(bytesMax - proposedBytes, proposalBytesMax));
       const verdict = this.#parts.raft.propose(batch.map(({ data }) => data));
       if (isToWait(verdict)) break;
       if (verdict === 'full') for (const { id } of batch) this.#parts.refuse(id, 'full');
       this.#lastOfTerm.set(this.#parts.raft.term, (batch.at(-1) as Proposal).id);
       waiting = waiting.slice(batch.length);
-      room -= bytesOf(batch);
+      proposedBytes += bytesOf(batch);
     }
-    this.#isWindowFull = room <= 0;
+    this.#isWindowFull = proposedBytes >= bytesMax;
     this.#commands = waiting;
-    if (this.#isWindowFull) this.#refuseOverdue();
+    if (proposedBytes >= this.#forwardedBytesMax) this.#refuseOverdue();
   }
 
-  #roomInWindow(unsent: readonly Proposal[]): number {
-    const { raft, awaitedBytes } = this.#parts;
-    if (raft.leader === noMember || raft.role === 'leader') return Number.POSITIVE_INFINITY;
-    const forwardedBytes = awaitedBytes() - bytesOf(unsent);
-    return this.#windowBytes - forwardedBytes;
+  get #forwardedBytesMax(): number {
+    const { leader, role } = this.#parts.raft;
+    return leader === noMember || role === 'leader' ? Number.POSITIVE_INFINITY : this.#windowBytes;
   }
 
   /** Unlike a timeout, a refusal tells the client that its write was not made. */

@@ -5,6 +5,7 @@ import { type Index, type MemberId, noMember } from '../numbers.js';
 import type { Entry, Message, RaftStatus, Ready, SnapshotMetadata } from '../raft/types.js';
 import { ApplySlices } from './apply-slices.js';
 import { ProposalBacklog } from './backlog.js';
+import { CommitNotices } from './commit-notices.js';
 import { Inbox } from './inbox.js';
 import { installSnapshot } from './installation.js';
 import type { DriverDependencies, DriverOptions, Leadership, Proposal } from './parts.js';
@@ -31,6 +32,7 @@ export class Driver {
   readonly #cancels: Cancel[] = [];
   readonly #inbox: Inbox;
   readonly #slices: ApplySlices;
+  readonly #notices: CommitNotices;
   #stoppedPeers: MemberId[] = [];
   #ticks = 0;
   #writesUnderWay = 0;
@@ -47,11 +49,12 @@ export class Driver {
     this.#parts = parts;
     this.#options = options;
     this.#inbox = new Inbox(options);
-    this.#backlog = new ProposalBacklog(parts, options.windowBytes);
+    this.#backlog = new ProposalBacklog(parts, options);
+    this.#notices = new CommitNotices(parts.clock, (messages) => parts.network.send(messages));
     this.#slices = new ApplySlices({
       clock: parts.clock,
       apply: (entry) => this.#apply(entry),
-      onApplied: (entry, tookMs) => this.#noticeSlowEntry(entry, tookMs),
+      onApplied: (entry, tookMs) => this.#noticeApplyTime(entry, tookMs),
       wake: () => this.#turns.wake(),
     });
     this.#commits = new StateCommitter({ ...parts, onFailure: (error) => this.fail(error) }, options);
@@ -98,7 +101,7 @@ export class Driver {
     this.#lastTickAt = clock.now();
     const tick = () => {
       this.#noticeLateTick();
-      this.#backlog.sweep();
+      this.#backlog.tick();
       // Ticks are not counted during a snapshot installation, because messages are not handled either.
       if (!this.#installing) this.#ticks += 1;
       this.#turns.wake();
@@ -161,6 +164,7 @@ export class Driver {
 
   #halt(): void {
     this.#stopped = true;
+    this.#notices.flush();
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
@@ -217,6 +221,7 @@ export class Driver {
     for (const message of messages) {
       if (message.kind === 'append') this.#noticeContradiction(message);
       raft.step(message);
+      if (message.kind === 'propose') this.#notices.noteForwarded(message.from, raft.lastIndex);
     }
     while (this.#stoppedPeers.length > 0) raft.reportStopped(this.#stoppedPeers.pop() as MemberId);
     // While the leader syncs its log, proposals collect into fewer, larger appends (about 1.1 x the throughput).
@@ -270,16 +275,17 @@ export class Driver {
     else if (entry.kind === 'empty') this.#backlog.termBegan(entry.term);
   }
 
-  #noticeSlowEntry(entry: Entry, tookMs: number): void {
+  #noticeApplyTime(entry: Entry, tookMs: number): void {
     const { raft, onSlowApply } = this.#parts;
     const { slowApplyMs, tickMs } = this.#options;
+    this.#backlog.applied(entry, tookMs);
     if (tookMs > slowApplyMs) onSlowApply(entry, tookMs);
     if (tookMs > tickMs) raft.reportSlowEntry(Math.floor(tookMs / tickMs));
   }
 
   #send(messages: readonly Message[]): void {
     const leaving = messages.filter(({ kind }) => kind !== 'snapshot');
-    if (leaving.length > 0) this.#parts.network.send(leaving);
+    if (leaving.length > 0) this.#notices.send(leaving);
     for (const { kind, to } of messages) if (kind === 'snapshot') this.#sendSnapshot(to);
   }
 

@@ -78,6 +78,10 @@ export class Raft {
     return this.#core.commit;
   }
 
+  get lastIndex(): Index {
+    return this.#core.log.lastIndex();
+  }
+
   get membership(): Membership {
     return this.#core.membership;
   }

@@ -1,0 +1,75 @@
+import type { Cancel, Clock } from '../clock.js';
+import type { Index, MemberId } from '../numbers.js';
+import type { Message } from '../raft/types.js';
+
+type Commit = Extract<Message, { kind: 'commit' }>;
+
+/** The longest delay that this adds to a follower's watches. */
+const holdMs = 2;
+
+/**
+ * Saves a leader's `commit` messages while writes follow each other without a pause: such a message waits for the next
+ * one to that follower, and they travel together. Raft tolerates any delay of a message.
+ */
+export class CommitNotices {
+  readonly #clock: Pick<Clock, 'now' | 'after'>;
+  readonly #send: (messages: readonly Message[]) => void;
+  readonly #held = new Map<MemberId, Commit>();
+  /** The last entry that each follower has forwarded. Its client waits for the commit. */
+  readonly #awaited = new Map<MemberId, Index>();
+  #lastCommitAt = Number.NEGATIVE_INFINITY;
+  #expectsAppend = false;
+  #cancelTimer: Cancel | undefined;
+
+  constructor(clock: Pick<Clock, 'now' | 'after'>, send: (messages: readonly Message[]) => void) {
+    this.#clock = clock;
+    this.#send = send;
+  }
+
+  noteForwarded(follower: MemberId, last: Index): void {
+    this.#awaited.set(follower, last);
+  }
+
+  /** Sends the messages of a turn. */
+  send(messages: readonly Message[]): void {
+    const leaving: Message[] = [];
+    for (const message of messages) {
+      const held = this.#held.get(message.to);
+      this.#held.delete(message.to);
+      if (held !== undefined && !isCoveredBy(held, message)) leaving.push(held);
+      this.#noticePace(message);
+      if (message.kind === 'commit' && this.#mayWait(message)) this.#held.set(message.to, message);
+      else leaving.push(message);
+    }
+    if (leaving.length > 0) this.#send(leaving);
+    if (this.#held.size === 0) this.#stopTimer();
+    else this.#cancelTimer ??= this.#clock.after(holdMs, () => this.flush());
+  }
+
+  flush(): void {
+    this.#stopTimer();
+    if (this.#held.size > 0) this.#send([...this.#held.values()]);
+    this.#held.clear();
+  }
+
+  #noticePace(message: Message): void {
+    if (message.kind === 'commit') this.#lastCommitAt = this.#clock.now();
+    else if (message.kind === 'append' && message.entries.length > 0)
+      this.#expectsAppend = this.#clock.now() - this.#lastCommitAt < holdMs;
+  }
+
+  #mayWait({ to, lastIndex }: Commit): boolean {
+    const awaited = this.#awaited.get(to);
+    if (awaited === undefined) return this.#expectsAppend;
+    if (lastIndex >= awaited) this.#awaited.delete(to);
+    return false;
+  }
+
+  #stopTimer(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+  }
+}
+
+const isCoveredBy = ({ lastIndex }: Commit, next: Message): boolean =>
+  next.kind === 'append' && next.prevIndex >= lastIndex;
