@@ -25,6 +25,7 @@ const layersByFolder = {
       'errors',
       'address',
       'bytes',
+      'byte-source',
       'varints',
       'operations',
       'consensus',

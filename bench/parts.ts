@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { parseAddress } from '../cluster/address.js';
 import { checkTxn } from '../cluster/api/services/validation.js';
 import { PasswordHasher } from '../cluster/auth/passwords.js';
+import { FileSource } from '../cluster/byte-source.js';
 import { silentLogger } from '../cluster/logger.js';
 import { Maintenance } from '../cluster/maintenance/index.js';
 import { clusterId, index, memberId, term } from '../cluster/numbers.js';
@@ -96,7 +97,7 @@ async function measureTransfer(): Promise<void> {
   writeFileSync(file, randomBytes(120 << 20));
   const mark = { index: index(1), term: term(1), membership: { voters: [], outgoing: [], learners: [] } };
   await growth('memory for sending and receiving a snapshot of 120 MB', () =>
-    sender.network.sendSnapshot(receiver.peer.id, mark, file),
+    sender.network.sendSnapshot(receiver.peer.id, mark, new FileSource(file)),
   );
   await Promise.all([sender, receiver].map(({ network }) => network.close()));
 }

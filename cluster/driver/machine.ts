@@ -1,3 +1,4 @@
+import type { ByteSource } from '../byte-source.js';
 import type { Index } from '../numbers.js';
 import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
 
@@ -17,8 +18,8 @@ export interface StateMachine {
   apply(entry: Entry): void;
   /** Makes everything applied so far durable. */
   commit(): Promise<void>;
-  /** Writes a copy of the state to `file`, and returns the index of the last entry in it. */
-  copyTo(file: string): Promise<Index>;
+  /** Lets `use` read the state up to the entry `at`. It may be copied to `copyPath`, which the caller removes. */
+  withSnapshot(copyPath: string, use: (source: ByteSource, at: Index) => Promise<void>): Promise<void>;
   /** Replaces the whole state by the copy in `file`, which is moved or deleted. */
   replaceBy(file: string, mark: SnapshotMetadata): Promise<void>;
 }

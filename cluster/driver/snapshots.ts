@@ -1,12 +1,13 @@
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ClusterError } from '../errors.js';
+import { ClusterError, hasCode, messageOf } from '../errors.js';
 import { unreadableFileError } from '../log/failures.js';
 import type { Log } from '../log/log.js';
 import { nodeDisk } from '../log/node-disk.js';
 import { index, type MemberId, memberId, noMember, term } from '../numbers.js';
 import type { OnSnapshotProgress, PeerNetwork } from '../peers/network.js';
 import type { HardState, SnapshotMetadata } from '../raft/types.js';
+import { verifyStoreFile } from '../store/index.js';
 import type { StateMachine } from './machine.js';
 
 const stateFile = (mark: SnapshotMetadata) => `received-${mark.index}.db`;
@@ -45,19 +46,27 @@ export class SnapshotFiles {
     const file = join(this.#outgoing, `${this.#copies}.db`);
     try {
       await mkdir(this.#outgoing, { recursive: true, mode: 0o700 });
-      const at = await this.#machine.copyTo(file);
-      const atTerm = this.#log.term(at);
-      if (atTerm === undefined)
-        throw new ClusterError('snapshot-damaged', `the log no longer knows the term of entry ${at}`, { index: at });
-      const membership = this.#machine.membershipAt(at);
-      await network.sendSnapshot(to, { index: at, term: atTerm, membership }, file, onProgress);
+      await this.#machine.withSnapshot(file, async (source, at) => {
+        const atTerm = this.#log.term(at);
+        if (atTerm === undefined)
+          throw new ClusterError('snapshot-damaged', `the log no longer knows the term of entry ${at}`, { index: at });
+        const membership = this.#machine.membershipAt(at);
+        await network.sendSnapshot(to, { index: at, term: atTerm, membership }, source, onProgress);
+      });
     } finally {
       this.#underWay -= 1;
       await rm(file, { force: true });
     }
   }
 
+  /** Refuses a damaged file here, because a failed installation would stop this member. */
   async keep(mark: SnapshotMetadata, file: string): Promise<void> {
+    await verifyStoreFile(file).catch((cause: unknown) => {
+      if (!hasCode(cause, 'store-damaged')) throw cause;
+      throw new ClusterError('snapshot-damaged', `the sender's data file may be damaged: ${messageOf(cause)}`, {
+        cause,
+      });
+    });
     await mkdir(this.#incoming, { recursive: true, mode: 0o700 });
     await rename(file, join(this.#incoming, stateFile(mark)));
   }

@@ -5,6 +5,7 @@ import { Applier, type ApplyResult, operationNames } from '../apply/applier.js';
 import { createWatchAuthorizer } from '../apply/permissions.js';
 import { Auth } from '../auth/auth.js';
 import type { SimpleTokenStore } from '../auth/tokens.js';
+import type { ByteSource } from '../byte-source.js';
 import type { Clock } from '../clock.js';
 import type { StateMachine } from '../driver/machine.js';
 import { ClusterError } from '../errors.js';
@@ -175,11 +176,10 @@ export class MemberState implements StateMachine {
     return this.#backend.view();
   }
 
-  async copyTo(file: string): Promise<Index> {
+  async withSnapshot(copyPath: string, use: (source: ByteSource, at: Index) => Promise<void>): Promise<void> {
     const began = performance.now();
-    const { index } = await this.#backend.writeSnapshot(file);
+    await this.#backend.withSnapshot(copyPath, use);
     this.#metrics.copySeconds.observe((performance.now() - began) / 1000);
-    return index;
   }
 
   /** Returns the file's free pages to the file system. Reads and writes continue. @throws ClusterError disk-full */

@@ -1,3 +1,4 @@
+import type { ByteSource } from '../byte-source.js';
 import type { MemberId } from '../numbers.js';
 import type { Message, SnapshotMetadata } from '../raft/types.js';
 
@@ -41,9 +42,14 @@ export interface PeerNetwork {
   /**
    * Sends a file over its own connection. Resolves once the receiver has verified it and its `onSnapshot` callback has
    * resolved. Rejects with ClusterError: connection-failed, snapshot-damaged, stopped, cancelled (the peer was
-   * removed). The file must exist until then. The caller reports the result to raft.
+   * removed). The source must stay open until then. The caller reports the result to raft.
    */
-  sendSnapshot(to: MemberId, mark: SnapshotMetadata, file: string, onProgress?: OnSnapshotProgress): Promise<void>;
+  sendSnapshot(
+    to: MemberId,
+    mark: SnapshotMetadata,
+    source: ByteSource,
+    onProgress?: OnSnapshotProgress,
+  ): Promise<void>;
   /**
    * Calls back with a complete, verified and synced file in the snapshot folder, which the callback takes over. The
    * sender waits for the callback; if it rejects, so does the sender's `sendSnapshot`, and the file is removed if it

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import type { RequestListener } from 'node:http';
 import type { Address } from '../address.js';
+import type { ByteSource } from '../byte-source.js';
 import { ClusterError } from '../errors.js';
 import { Listener } from '../listener/listener.js';
 import type { Logger } from '../logger.js';
@@ -178,11 +179,11 @@ export class TcpPeerNetwork implements PeerNetwork {
   async sendSnapshot(
     to: MemberId,
     mark: SnapshotMetadata,
-    file: string,
+    source: ByteSource,
     onProgress?: OnSnapshotProgress,
   ): Promise<void> {
     const { link, stop } = this.#connectionsTo(to);
-    await this.#measured(to, () => sendSnapshot(this.#dialing, link.peer, { mark, file, onProgress }, stop.signal));
+    await this.#measured(to, () => sendSnapshot(this.#dialing, link.peer, { mark, source, onProgress }, stop.signal));
   }
 
   async #measured(to: MemberId, send: () => Promise<void>): Promise<void> {

@@ -1,6 +1,8 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { ByteSource } from '../byte-source.js';
 import { syncPath } from '../disk.js';
 import { ClusterError, isDiskFull } from '../errors.js';
 import { formatHexId } from '../numbers.js';
@@ -17,7 +19,7 @@ export const snapshotPath = '/quorate.Peer/Snapshot';
 
 interface OutgoingSnapshot {
   readonly mark: SnapshotMetadata;
-  readonly file: string;
+  readonly source: ByteSource;
   readonly onProgress: OnSnapshotProgress | undefined;
 }
 
@@ -28,41 +30,28 @@ export async function sendSnapshot(
   snapshot: OutgoingSnapshot,
   stop: AbortSignal,
 ): Promise<void> {
-  const handle = await opened(snapshot.file);
+  const stream = await dialAny(dialing, peer, snapshotPath, stop);
   try {
-    const stream = await dialAny(dialing, peer, snapshotPath, stop);
-    try {
-      const answer = answerOf(stream, peer);
-      // The receiver may refuse the snapshot before everything is sent.
-      await Promise.race([
-        answer,
-        write(stream, handle, snapshot, dialing.limits.snapshotChunkBytes).then(() => answer),
-      ]);
-    } catch (error) {
-      stop.throwIfAborted();
-      throw error;
-    } finally {
-      stream.destroy();
-    }
+    const answer = answerOf(stream, peer);
+    // The receiver may refuse the snapshot before everything is sent.
+    await Promise.race([answer, write(stream, snapshot, dialing.limits.snapshotChunkBytes).then(() => answer)]);
+  } catch (error) {
+    stop.throwIfAborted();
+    throw error;
   } finally {
-    await handle.close();
+    stream.destroy();
   }
 }
 
-async function opened(file: string): Promise<FileHandle> {
-  try {
-    return await open(file);
-  } catch (cause) {
-    throw new ClusterError('snapshot-damaged', `${file} cannot be read`, { file, cause });
-  }
-}
-
-async function write(stream: PeerStream, file: FileHandle, { mark, onProgress }: OutgoingSnapshot, chunkBytes: number) {
-  const { size } = await file.stat();
+async function write(stream: PeerStream, { mark, source, onProgress }: OutgoingSnapshot, chunkBytes: number) {
+  const { size } = source;
   const hash = createHash('sha256');
   await part(stream, { head: { mark: snapshotMetadataToProto(mark), size } });
   let sent = 0;
-  for await (const chunk of file.createReadStream({ highWaterMark: chunkBytes, autoClose: false })) {
+  while (sent < size) {
+    // A fast connection never makes the sender wait.
+    await nextTurn();
+    const chunk = source.read(sent, chunkBytes);
     hash.update(chunk);
     await part(stream, { chunk });
     sent += chunk.length;

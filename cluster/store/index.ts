@@ -1,3 +1,4 @@
+export { verifyStoreFile } from './inspection/inspection.js';
 export type { FoundKey } from './keys/history.js';
 export { Kv, type KvOptions } from './keys/kv.js';
 export { isUnfilteredKeyOrder, mergeRuns, needsFullScan } from './keys/ordering.js';

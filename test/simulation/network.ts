@@ -1,5 +1,6 @@
-import { copyFileSync, mkdirSync, statSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ByteSource } from '../../cluster/byte-source.js';
 import { ClusterError } from '../../cluster/errors.js';
 import type { MemberId } from '../../cluster/numbers.js';
 import type { Peer, PeerNetwork, RpcHandler } from '../../cluster/peers/network.js';
@@ -122,7 +123,7 @@ export class SimulatedNetwork {
       onSnapshot: (callback) => {
         receiver.snapshot = callback;
       },
-      sendSnapshot: (to, mark, file) => this.#transfer(place, to, mark, file, isAlive),
+      sendSnapshot: (to, mark, source) => this.#transfer(place, to, mark, source, isAlive),
       ask: (to, topic, request) => this.#ask(place, to, topic, request),
       onRequest: (topic, answer) => {
         receiver.topics.set(topic, answer);
@@ -273,22 +274,22 @@ export class SimulatedNetwork {
     from: Place,
     to: MemberId,
     mark: SnapshotMetadata,
-    file: string,
+    source: ByteSource,
     isAlive: () => boolean,
   ): Promise<void> {
     if (!isAlive()) return new Promise(() => {});
     from.onTransfer(true);
-    const durationMs = 10 * this.#delay(from) + this.#transmissionMs(statSync(file).size);
+    const durationMs = 10 * this.#delay(from) + this.#transmissionMs(source.size);
     await new Promise<void>((resolve) => this.#schedule.at(from.owner, durationMs, resolve));
     if (!isAlive()) return new Promise(() => {});
     try {
-      await this.#arrive(from, to, mark, file);
+      await this.#arrive(from, to, mark, source);
     } finally {
       from.onTransfer(false);
     }
   }
 
-  async #arrive(from: Place, to: MemberId, mark: SnapshotMetadata, file: string): Promise<void> {
+  async #arrive(from: Place, to: MemberId, mark: SnapshotMetadata, source: ByteSource): Promise<void> {
     const target = this.#connected.get(to);
     if (
       target === undefined ||
@@ -302,7 +303,7 @@ export class SimulatedNetwork {
     this.snapshotsSent += 1;
     const arrived = join(snapshotFolder, `arrived-${this.#files}.db`);
     mkdirSync(snapshotFolder, { recursive: true });
-    copyFileSync(file, arrived);
+    writeFileSync(arrived, source.read(0, source.size));
     const kept = target.receiver.snapshot(from.id, mark, arrived);
     this.#schedule.track(kept);
     await kept;

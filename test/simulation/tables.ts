@@ -1,12 +1,15 @@
 import { createHash } from 'node:crypto';
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import type { MemberState } from '../../cluster/member/state.js';
 import * as file from '../../cluster/store/tables/data-file.js';
+
+export const copyState = (state: MemberState, path: string): Promise<void> =>
+  state.withSnapshot(path, (source) => writeFile(path, source.read(0, source.size)));
 
 /** A digest of every table of the state, by name, taken from a copy of its file: what is on the disk counts. */
 export async function tableDigests(state: MemberState, copy: string): Promise<Readonly<Record<string, string>>> {
   await state.commit();
-  await state.copyTo(copy);
+  await copyState(state, copy);
   const root = file.openLmdb(copy, { readOnly: true });
   try {
     const digests: Record<string, string> = { applied: `${file.readAppliedIndex(file.openBackendTable(root))}` };

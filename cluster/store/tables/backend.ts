@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
+import { type ByteSource, FileSource } from '../../byte-source.js';
 import { syncPath } from '../../disk.js';
 import { type Index, index } from '../../numbers.js';
 import type { TableSource } from '../../tables.js';
@@ -11,6 +12,7 @@ import type { TableChecksums } from '../inspection/row-hash.js';
 import { copyCompact, copyPages, DefragCopy, removeDefragCopy } from './copies.js';
 import * as file from './data-file.js';
 import { LayeredTable, type LmdbTable } from './layered-table.js';
+import { LiveSnapshot } from './live-snapshot.js';
 import { StateView } from './state-view.js';
 
 export interface BackendOptions {
@@ -19,6 +21,9 @@ export interface BackendOptions {
   /** For simulations: `commit()` completes synchronously and the file can be copied, but it is not synced. */
   readonly inline?: boolean;
 }
+
+/** A smaller data file is quick to copy. */
+const liveSnapshotBytesMin = 32 << 20;
 
 const nothing: StoreChecksums = { index: index(0), sums: new Map() };
 
@@ -49,6 +54,7 @@ export class Backend {
   #fatalError: unknown;
   #committing: Promise<void> | undefined;
   readonly #copies = new Set<Promise<unknown>>();
+  readonly #liveSnapshots = new Set<LiveSnapshot>();
   readonly #views = new Set<StateView>();
 
   private constructor(root: file.LmdbRoot, { index: applied, sums }: StoreChecksums, options: BackendOptions) {
@@ -172,8 +178,7 @@ export class Backend {
     await this.commit();
     while (this.#committing !== undefined) await this.#committing.catch(() => {});
     this.#assertSound();
-    const isMostlyFree = 2 * this.sizeInUse < this.size;
-    const copy = isMostlyFree ? copyCompact(this.#root, path) : copyPages(this.#root, this.path, path);
+    const copy = this.#isMostlyFree ? copyCompact(this.#root, path) : copyPages(this.#root, this.path, path);
     this.#copies.add(copy);
     try {
       return { index: await copy };
@@ -182,9 +187,36 @@ export class Backend {
     }
   }
 
+  /**
+   * Lets `use` read a consistent data file with everything applied so far. It may not have been checked for damage.
+   * @param copyPath for a copy, if one is needed; the caller removes it
+   */
+  async withSnapshot(copyPath: string, use: (source: ByteSource, at: Index) => Promise<void>): Promise<void> {
+    await this.commit();
+    while (this.#committing !== undefined) await this.#committing.catch(() => {});
+    this.#assertSound();
+    if (this.size < liveSnapshotBytesMin || this.#isMostlyFree) {
+      const written = await this.writeSnapshot(copyPath);
+      const copy = new FileSource(copyPath);
+      return use(copy, written.index).finally(() => copy.close());
+    }
+    const snapshot = new LiveSnapshot(this.#root, this.path, copyPath);
+    this.#liveSnapshots.add(snapshot);
+    try {
+      await use(snapshot, this.#durableIndex);
+    } finally {
+      await snapshot.close();
+      this.#liveSnapshots.delete(snapshot);
+    }
+  }
+
+  get #isMostlyFree(): boolean {
+    return 2 * this.sizeInUse < this.size;
+  }
+
   /** Number of open views and running copies. They keep LMDB from reusing the pages they read. */
   get openReads(): number {
-    return this.#views.size + this.#copies.size;
+    return this.#views.size + this.#copies.size + this.#liveSnapshots.size;
   }
 
   /** Returns a view of everything applied so far, readable while writes continue. The caller must close it. */
@@ -226,6 +258,7 @@ export class Backend {
     for (const view of this.#views) view.revoke();
     await Promise.allSettled([this.#committing, ...this.#copies, ...[...this.#views].map(({ closed }) => closed)]);
     this.#fatalError ??= new Error('the store is closed');
+    for (const snapshot of this.#liveSnapshots) await snapshot.close();
     await this.#root.close();
   }
 
@@ -244,6 +277,7 @@ export class Backend {
       for (const table of dirty) table.settle();
       this.#durableIndex = applied;
       this.#size = file.bytesOfFile(this.#root);
+      for (const snapshot of this.#liveSnapshots) snapshot.noticeFileSize(this.#size);
     } catch (error) {
       for (const table of dirty) table.restore();
       throw await diagnoseStoreError(error, this.path);
@@ -260,6 +294,7 @@ export class Backend {
       assert.equal(copy.index, applied, 'nothing is committed while the file is copied');
       // Views and copies read the old file. No new ones can start here, because they wait for the commit in progress.
       await Promise.allSettled([...this.#copies, ...[...this.#views].map(({ closed }) => closed)]);
+      for (const snapshot of this.#liveSnapshots) await snapshot.moveToCopy();
       copy.replaceOriginal();
     } catch (error) {
       await copy.discard();

@@ -1,5 +1,6 @@
 import { renameSync } from 'node:fs';
 import { chmod, copyFile, rm, writeFile } from 'node:fs/promises';
+import type { Transaction } from 'lmdb';
 import { syncPath } from '../../disk.js';
 import type { Index } from '../../numbers.js';
 import { diagnoseStoreError } from '../failures.js';
@@ -30,25 +31,44 @@ export const copyCompact = (root: file.LmdbRoot, path: string): Promise<Index> =
     await syncPath(path);
   });
 
-/**
- * A copy of all pages, which is not synced. LMDB's own copy bypasses the page cache, so it would be written to the disk
- * and read back before it could be sent. No commit may be in progress when this is called; later ones do no harm.
- */
-export async function copyPages(root: file.LmdbRoot, original: string, path: string): Promise<Index> {
-  const source = PageFile.open(original);
-  // While it is open, commits overwrite no page of this state except the two meta pages.
-  const transaction = root.useReadTransaction();
-  try {
-    const metaPages = Buffer.alloc(2 * source.meta.pageSize);
-    source.read(0, metaPages);
-    return await makeVerifiedCopy(path, async () => {
-      await copyFile(original, path);
-      await writeFile(path, metaPages, { flag: 'r+' });
-    });
-  } finally {
-    transaction.done();
-    source.close();
+/** The last committed state. Until it is released, commits overwrite none of its pages except the two meta pages. */
+export class PinnedState {
+  readonly metaPages: Buffer;
+  readonly #original: string;
+  #transaction: Transaction | undefined;
+
+  /** No commit may be in progress. */
+  constructor(root: file.LmdbRoot, original: string) {
+    const source = PageFile.open(original);
+    try {
+      this.metaPages = Buffer.alloc(2 * source.meta.pageSize);
+      source.read(0, this.metaPages);
+    } finally {
+      source.close();
+    }
+    this.#original = original;
+    this.#transaction = root.useReadTransaction();
   }
+
+  /**
+   * Copies all pages, without a sync. LMDB's own copy bypasses the page cache, so it would be written to the disk and
+   * read back before it could be sent.
+   */
+  async copyTo(path: string): Promise<void> {
+    await copyFile(this.#original, path);
+    await writeFile(path, this.metaPages, { flag: 'r+' });
+  }
+
+  release(): void {
+    this.#transaction?.done();
+    this.#transaction = undefined;
+  }
+}
+
+/** No commit may be in progress when this is called; later ones do no harm. */
+export async function copyPages(root: file.LmdbRoot, original: string, path: string): Promise<Index> {
+  const pinned = new PinnedState(root, original);
+  return makeVerifiedCopy(path, () => pinned.copyTo(path)).finally(() => pinned.release());
 }
 
 /** Temporary name of a compact copy. A killed process may leave such a file behind. */

@@ -1,4 +1,4 @@
-import { copyFile, cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { copyFile, cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
@@ -12,6 +12,7 @@ import { MemberState } from '../../../cluster/member/state.js';
 import { index, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
 import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
+import { copyState } from '../../simulation/tables.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { seededRandom } from '../../support/seeded-random.js';
 import { testSeed } from '../../support/size.js';
@@ -61,7 +62,7 @@ class Follower {
     for (const place of [leader.store, dir.store, dir.snapshots]) await mkdir(place, { recursive: true });
     const ahead = await openState(leader);
     await fill(ahead, mark.index, 'new');
-    await ahead.copyTo(join(dir.snapshots, 'arrived.db'));
+    await copyState(ahead, join(dir.snapshots, 'arrived.db'));
     await ahead.close();
 
     const disk = new SimulatedDisk(seededRandom(testSeed));
@@ -103,7 +104,7 @@ class Follower {
       membershipAt: (index) => state.membershipAt(index),
       apply: (entry) => state.apply(entry),
       commit: () => state.commit(),
-      copyTo: (file) => state.copyTo(file),
+      withSnapshot: (file, use) => state.withSnapshot(file, use),
       replaceBy,
     };
   }
@@ -221,6 +222,15 @@ test('a newer snapshot that arrives during an installation is kept', async (t) =
   });
   await follower.snapshots(machine).install(mark, hardState);
   t.deepEqual(await readdir(follower.incoming), ['received-30.db']);
+});
+
+test('a snapshot of a damaged data file is refused before its installation', async (t) => {
+  const follower = await Follower.make(t);
+  const contents = await readFile(join(follower.incoming, 'received-20.db'), 'latin1');
+  const damaged = join(follower.dir.snapshots, 'damaged.db');
+  await writeFile(damaged, contents.replaceAll('new', 'now'), 'latin1');
+  await t.throwsAsync(follower.snapshots().keep({ ...mark, index: index(30) }, damaged), { code: 'snapshot-damaged' });
+  t.deepEqual(await readdir(follower.incoming), ['received-20.db']);
 });
 
 test('reads are served from the old store until it is replaced, and from the new one afterwards', async (t) => {

@@ -1,8 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { FileSource } from '../../../cluster/byte-source.js';
 import { sendSnapshot } from '../../../cluster/driver/snapshot-sending.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { silentLogger } from '../../../cluster/logger.js';
@@ -28,6 +29,12 @@ async function makeFile(t: ExecutionContext, megabytes: number): Promise<string>
   for (let at = 0; at < megabytes; at++) await handle.write(randomBytes(megabyte));
   await handle.close();
   return file;
+}
+
+function sourceOf(t: ExecutionContext, file: string): FileSource {
+  const source = new FileSource(file);
+  t.teardown(() => source.close());
+  return source;
 }
 
 async function hashOf(file: string): Promise<string> {
@@ -61,7 +68,7 @@ test('a snapshot of 120 MB is sent completely, without blocking messages', async
   const sampling = setInterval(() => {
     one.network.send([heartbeat(one, two, ++context)]);
   }, 5);
-  await one.network.sendSnapshot(two.peer.id, mark, file).finally(() => clearInterval(sampling));
+  await one.network.sendSnapshot(two.peer.id, mark, sourceOf(t, file)).finally(() => clearInterval(sampling));
   t.deepEqual(received, [{ from: one.peer.id, mark, hash: await hashOf(file) }]);
   t.true(contexts(two.heard).length > 0);
 });
@@ -69,29 +76,35 @@ test('a snapshot of 120 MB is sent completely, without blocking messages', async
 test('an empty file is a valid snapshot', async (t) => {
   const [one, two] = await openPair(t);
   two.network.onSnapshot(async (_, __, place) => void t.is(readFileSync(place).length, 0));
-  await one.network.sendSnapshot(two.peer.id, mark, await makeFile(t, 0));
+  await one.network.sendSnapshot(two.peer.id, mark, sourceOf(t, await makeFile(t, 0)));
 });
 
 test('an error of the receiver reaches the sender of a snapshot, and the file is removed', async (t) => {
   const [one, two] = await openPair(t);
   const file = await makeFile(t, 1);
-  const error = await t.throwsAsync(one.network.sendSnapshot(two.peer.id, mark, file), { instanceOf: ClusterError });
+  const error = await t.throwsAsync(one.network.sendSnapshot(two.peer.id, mark, sourceOf(t, file)), {
+    instanceOf: ClusterError,
+  });
   t.is(error?.message, 'this member does not accept snapshots');
   two.network.onSnapshot(() => Promise.reject(new ClusterError('disk-full', 'no space is left', {})));
-  const full = await t.throwsAsync(one.network.sendSnapshot(two.peer.id, mark, file), { instanceOf: ClusterError });
+  const full = await t.throwsAsync(one.network.sendSnapshot(two.peer.id, mark, sourceOf(t, file)), {
+    instanceOf: ClusterError,
+  });
   t.is(full?.code, 'disk-full');
   t.is(full?.message, 'no space is left');
   t.deepEqual(leftovers(two), []);
 });
 
-test('a snapshot for an unknown or unreachable peer, or of a missing file, fails immediately', async (t) => {
+test('a snapshot for an unknown or unreachable peer, or of an unreadable file, fails immediately', async (t) => {
   const [one, two] = await openPair(t);
   const file = await makeFile(t, 1);
   const codeOf = async (attempt: Promise<void>) => (await t.throwsAsync(attempt, { instanceOf: ClusterError }))?.code;
-  t.is(await codeOf(one.network.sendSnapshot(one.peer.id, mark, file)), 'cancelled');
-  t.is(await codeOf(one.network.sendSnapshot(two.peer.id, mark, `${file}.none`)), 'snapshot-damaged');
+  t.is(await codeOf(one.network.sendSnapshot(one.peer.id, mark, sourceOf(t, file))), 'cancelled');
+  const shortened = sourceOf(t, file);
+  truncateSync(file, 1);
+  t.is(await codeOf(one.network.sendSnapshot(two.peer.id, mark, shortened)), 'snapshot-damaged');
   await two.close();
-  t.is(await codeOf(one.network.sendSnapshot(two.peer.id, mark, file)), 'connection-failed');
+  t.is(await codeOf(one.network.sendSnapshot(two.peer.id, mark, sourceOf(t, file))), 'connection-failed');
 });
 
 type Part = quorate.SnapshotPart.$Properties;
@@ -161,7 +174,7 @@ test('data after the checksum of a snapshot is ignored', async (t) => {
 test('an interrupted sender leaves no files', async (t) => {
   const [one, two] = await openPair(t);
   two.network.onSnapshot(async () => t.fail('it was handed over'));
-  const sending = one.network.sendSnapshot(two.peer.id, mark, await makeFile(t, 200));
+  const sending = one.network.sendSnapshot(two.peer.id, mark, sourceOf(t, await makeFile(t, 200)));
   sending.catch(() => {});
   await until('the beginning', () => leftovers(two).length === 1);
   one.network.setPeers([]);
@@ -192,7 +205,8 @@ test('a long transfer logs its phase and progress until it ends', async (t) => {
       clock: new SimulatedClock(schedule, 0),
       logger: { ...silentLogger, info: (message, fields) => void lines.push(fields?.phase ? fields : message) },
       snapshots: {
-        send: (_, network, onProgress) => pass().then(() => network.sendSnapshot(to, mark, file, onProgress)),
+        send: (_, network, onProgress) =>
+          pass().then(() => network.sendSnapshot(to, mark, sourceOf(t, file), onProgress)),
       },
     },
     to,
