@@ -43,16 +43,23 @@ export function init(
   dir: string,
   basePort: number,
   keyType: KeyType = defaultKeyType,
+  program: string = quorate,
 ): Promise<number> {
   const answers = `${dir}.yaml`;
   writeFileSync(answers, plan(engine, basePort, keyType));
-  return secondsOf(() => run(process.execPath, [quorate, 'init', '--yes', '--answers', answers, '--dir', dir]));
+  return secondsOf(() => run(process.execPath, [program, 'init', '--yes', '--answers', answers, '--dir', dir]));
 }
 
 export const down = (dir: string): Promise<string> => run(process.execPath, [quorate, 'down', '--dir', dir]);
 
-export async function begin(engine: EngineName, dir: string, basePort: number, keyType?: KeyType): Promise<Cluster> {
-  await init(engine, dir, basePort, keyType);
+export async function begin(
+  engine: EngineName,
+  dir: string,
+  basePort: number,
+  keyType?: KeyType,
+  program?: string,
+): Promise<Cluster> {
+  await init(engine, dir, basePort, keyType, program);
   const kit = join(dir, 'users', 'root');
   const access = {
     endpoints: names.map((_, n) => `127.0.0.1:${basePort + n * 10}`),

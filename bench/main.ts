@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { isMlDsa, type KeyType } from '#pki';
 import { measureLocalApply, measureServerApply } from './applying.js';
 import { measureBackup } from './backup.js';
+import { type Builds, measureBaseline } from './baseline.js';
 import { measureCliffs } from './cliffs/cliffs.js';
 import { dimensions } from './cliffs/shape.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
@@ -41,19 +42,19 @@ const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
-    /** For `serving`, `sustained`, `returning` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
+    /** For `serving`, `baseline`, `sustained`, `returning` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
     starts: { type: 'string', default: '5' },
     keys: { type: 'string', default: '1000000' },
-    /** The amount of data in the sections `lists`, `joining`, `returning`, `rewriting` and `kubernetes`. */
+    /** The amount of data in the sections `lists`, `joining`, `rewriting` and `kubernetes`. */
     megabytes: { type: 'string', default: '500' },
     /** For the sections `sustained` (default 5) and `kubernetes` (default 20). */
     minutes: { type: 'string' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
-    /** For the section `onboarding`: the dist/bundle/main.js of another build to compare with. */
+    /** For the sections `baseline` and `onboarding`: the dist/bundle/main.js of another build to compare with. */
     baseline: { type: 'string' },
     /** Sections that start a cluster of each engine start only this one. */
     engine: { type: 'string' },
@@ -102,6 +103,14 @@ async function beginWithKeyType(keyType: KeyType): Promise<readonly Cluster[]> {
   return beginBoth(keyType, 23_000, keyType);
 }
 
+async function beginBuilds(): Promise<Builds> {
+  if (options.baseline === undefined) throw new Error('the section baseline needs --baseline');
+  const own = join(folder, 'own');
+  const other = join(folder, 'baseline');
+  running.push(own, other);
+  return [await begin('included', own, 23_000), await begin('included', other, 23_100, undefined, options.baseline)];
+}
+
 async function measureServingAndRest(clusters: readonly Cluster[]): Promise<Section> {
   const rest = await measure(clusters, 1, {
     'memory of an idle member': async ({ pids }) => ({ MB: memoryMegabytes(pids).now }),
@@ -130,6 +139,10 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `Medians of ${rounds} rounds of ${seconds} s, each on fresh clusters`,
     async () => sectionOf(await measureLargePuts(beginFresh, rounds, seconds)),
   ],
+  baseline: [
+    `Medians of ${rounds} rounds of ${seconds} s`,
+    async () => measureBaseline(await beginBuilds(), isChosen, rounds, seconds),
+  ],
   sustained: [
     `One run of ${sustainedMinutes} minutes each`,
     () => measureSustained(beginFresh, isChosen, 60 * sustainedMinutes),
@@ -150,7 +163,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
   cliffs: ['One run', () => measureCliffs(beginFresh, dimensions.filter(isChosen))],
   joining: ['One run', async () => measureJoining(await beginFresh(), Number(options.megabytes))],
-  returning: ['One run', () => measureReturning(beginFresh, isChosen, Number(options.megabytes))],
+  returning: ['One run', () => measureReturning(beginFresh, isChosen)],
   rewriting: ['One run', async () => measureRewriting(await beginFresh(), Number(options.megabytes))],
   saturated: [`Medians of ${rounds} rounds, each on fresh clusters`, () => measureSaturated(beginFresh, rounds)],
   deletes: ['One run', async () => measureDeletes(await beginFresh())],

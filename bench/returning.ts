@@ -6,7 +6,7 @@ import { type Cluster, quorate } from './clusters.js';
 import { type Connected, probe, putOf, withMembers } from './probes.js';
 import { run, secondsOf } from './processes.js';
 import { range } from './requests.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { measureEachAfresh, type Round, type Section } from './section.js';
 
 const valueBytes = 16_000;
 const writers = 16;
@@ -62,15 +62,13 @@ const missAndReturn = (cluster: Cluster, megabytes: number, cores: Cores): Promi
     };
   });
 
-export async function measureReturning(
+const loads: Readonly<Record<string, readonly [megabytes: number, cores: Cores]>> = {
+  '100 MB': [100, 'all cores'],
+  '100 MB, one core': [100, 'one core'],
+  '1 GB': [1000, 'all cores'],
+};
+
+export const measureReturning = (
   begin: () => Promise<readonly Cluster[]>,
   isChosen: (load: string) => boolean,
-  megabytes: number,
-): Promise<Section> {
-  const measured = {};
-  for (const cores of (['all cores', 'one core'] as const).filter(isChosen)) {
-    const load = (cluster: Cluster): Promise<Round> => missAndReturn(cluster, megabytes, cores);
-    Object.assign(measured, await measure(begin, 1, { [`missed ${megabytes} MB, ${cores}`]: load }));
-  }
-  return sectionOf(measured);
-}
+): Promise<Section> => measureEachAfresh(begin, loads, isChosen, (cluster, load) => missAndReturn(cluster, ...load));

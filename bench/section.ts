@@ -1,4 +1,4 @@
-import type { EngineName } from './clusters.js';
+import type { Cluster, EngineName } from './clusters.js';
 import { median, shown, table } from './figures.js';
 import { say } from './processes.js';
 
@@ -36,6 +36,19 @@ export async function measure<Subject extends { readonly engine: EngineName }>(
     }
   }
   return measured;
+}
+
+/** Measures each chosen load once, on new clusters. */
+export async function measureEachAfresh<Load>(
+  begin: () => Promise<readonly Cluster[]>,
+  loads: Readonly<Record<string, Load>>,
+  isChosen: (name: string) => boolean,
+  work: (cluster: Cluster, load: Load) => Promise<Round>,
+): Promise<Section> {
+  const measured = {};
+  for (const [name, load] of Object.entries(loads).filter(([name]) => isChosen(name)))
+    Object.assign(measured, await measure(begin, 1, { [name]: (cluster) => work(cluster, load) }));
+  return sectionOf(measured);
 }
 
 /** Leaves the row of an engine empty that does not serve a load, so that the benchmark continues. It fails at its end. */

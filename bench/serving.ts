@@ -25,8 +25,10 @@ export const loads: Readonly<Record<string, Load>> = {
 };
 
 const largePuts: Load = { work: 'large-put', clients: 30, connections: 3 };
+const largePutsName = 'put of 16 KB, 30 clients';
+export const largePutLoads: Readonly<Record<string, Load>> = { [largePutsName]: largePuts };
 
-async function serve(cluster: Cluster, load: Load, seconds: number): Promise<Round> {
+export async function serve(cluster: Cluster, load: Load, seconds: number): Promise<Round> {
   const { pids } = cluster;
   const { endpoints } = cluster.access;
   const first = (await leaderOf(cluster)) + (load.onFollower === true ? 1 : 0);
@@ -63,7 +65,7 @@ export const measureLargePuts = (
   seconds: number,
 ): Promise<Measured> =>
   measure(begin, rounds, {
-    async 'put of 16 KB, 30 clients'(cluster) {
+    async [largePutsName](cluster) {
       await serve(cluster, { ...largePuts, work: 'put' }, seconds);
       return serve(cluster, largePuts, seconds);
     },

@@ -1,6 +1,4 @@
 // Writers at the leader's limit for minutes, and whether the work that they create keeps up with them.
-import { randomBytes } from 'node:crypto';
-import { EventEmitter, once } from 'node:events';
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
@@ -10,8 +8,8 @@ import { median } from './figures.js';
 import type { LoadResult } from './load.js';
 import { type Members, withMembers } from './probes.js';
 import { anonymousMegabytes, say, secondsOf } from './processes.js';
-import { put, putsPerBatch, range, type Work } from './requests.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { putsPerBatch, range, type Work } from './requests.js';
+import { measureEachAfresh, type Round, type Section } from './section.js';
 
 interface Load {
   readonly work: Work;
@@ -28,14 +26,12 @@ const loads: Readonly<Record<string, Load>> = {
 const keys = 10_000;
 const backlogChanges = 100_000;
 const compactionMs = 1000;
-const maxDelayMs = 30_000;
 const oneKey = { key: Buffer.from('bench/none') };
 const allKeys = { key: Buffer.from('bench/'), rangeEnd: Buffer.from('bench0') };
 const statusRequest = requestOf('Maintenance/Status', etcdserverpb.StatusRequest.encode({}));
 
 interface Sample {
   readonly 'in use MB': number;
-  readonly 'follower delay ms': number;
   readonly 'follower get ms': number;
   readonly 'memory MB': number;
 }
@@ -73,32 +69,6 @@ async function catchUp(session: ClientHttp2Session, from: number, end: number): 
   }
 }
 
-/** The time from the leader's response to a put until its event arrives from a follower; 0 if that comes first. */
-async function followerDelayMs([leader, follower]: Members): Promise<number> {
-  const key = randomBytes(16);
-  const { path, frame } = requestOf('Watch/Watch', etcdserverpb.WatchRequest.encode({ createRequest: { key } }));
-  const responses = new EventEmitter();
-  const stream = converse(
-    follower.session,
-    path,
-    () => responses.emit('response'),
-    () => stream.destroy(),
-  );
-  const nextResponse = (): Promise<unknown> => once(responses, 'response', { signal: AbortSignal.timeout(maxDelayMs) });
-  const timeOf = (event: Promise<unknown>): Promise<number> => event.then(() => performance.now());
-  try {
-    stream.write(frame);
-    await nextResponse();
-    const [arrived, answered] = await Promise.all([timeOf(nextResponse()), timeOf(ask(leader.session, put(key, key)))]);
-    return Math.max(0, arrived - answered);
-  } catch (error) {
-    say(String(error));
-    return Number.POSITIVE_INFINITY;
-  } finally {
-    stream.destroy();
-  }
-}
-
 /** Compacts without waiting for the removal, as Kubernetes does, and samples all members after each compaction. */
 async function compactUntil(members: Members, end: number): Promise<readonly Sample[]> {
   const [leader, follower] = members;
@@ -113,7 +83,6 @@ async function compactUntil(members: Members, end: number): Promise<readonly Sam
     const statuses = await Promise.all(members.map(({ session }) => statusOf(session)));
     samples.push({
       'in use MB': Math.max(...statuses.map(({ megabytes }) => megabytes)),
-      'follower delay ms': await followerDelayMs(members),
       'follower get ms': 1000 * (await secondsOf(() => attempt(follower.session, range(oneKey)))),
       'memory MB': anonymousMegabytes(members.map(({ pid }) => pid)),
     });
@@ -127,7 +96,7 @@ function levelsOf(samples: readonly Sample[]): Round {
   const quarter = (n: number): readonly Sample[] =>
     samples.slice(Math.floor(((n - 1) * samples.length) / 4), Math.floor((n * samples.length) / 4));
   const levels: Record<string, number> = {};
-  for (const figure of ['in use MB', 'follower delay ms', 'follower get ms', 'memory MB'] as const) {
+  for (const figure of ['in use MB', 'follower get ms', 'memory MB'] as const) {
     const medians = [1, 2, 3, 4].map((n) => median(quarter(n).map((sample) => sample[figure])));
     say(`${figure} by quarter: ${medians.map(Math.round).join(', ')}`);
     for (const n of [2, 4]) levels[`${figure}, Q${n}`] = medians[n - 1] ?? Number.NaN;
@@ -163,8 +132,5 @@ export async function measureSustained(
   isChosen: (load: string) => boolean,
   seconds: number,
 ): Promise<Section> {
-  const measured = {};
-  for (const [name, load] of Object.entries(loads).filter(([name]) => isChosen(name)))
-    Object.assign(measured, await measure(begin, 1, { [name]: (cluster) => sustain(cluster, load, seconds) }));
-  return sectionOf(measured);
+  return measureEachAfresh(begin, loads, isChosen, (cluster, load) => sustain(cluster, load, seconds));
 }
