@@ -47,6 +47,18 @@ function rangeWords({ key, end }: z.infer<typeof rangeSchema>): string {
 const isLookup = ({ method, reason = '' }: z.infer<typeof pageSchema>[number]): boolean =>
   /Auth\/User/.test(method) && reason.includes('user name not found');
 
+/** Counts together what a client has tried at several members. Each result has the details of its last request. */
+export function mergeMembers(requests: readonly DeniedRequest[]): readonly DeniedRequest[] {
+  const merged = new Map<string, DeniedRequest>();
+  for (const request of requests) {
+    const kind = JSON.stringify([request.user, request.method, request.keys, request.reason]);
+    const count = request.count + (merged.get(kind)?.count ?? 0);
+    merged.delete(kind);
+    merged.set(kind, { ...request, count });
+  }
+  return [...merged.values()];
+}
+
 /** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
 export async function fetchDeniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
   const tls = await readAdminTls(dir);

@@ -1,4 +1,4 @@
-import { type DeniedRequest, fetchDeniedRequests } from '../../../access/denied.js';
+import { type DeniedRequest, fetchDeniedRequests, mergeMembers } from '../../../access/denied.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -48,7 +48,7 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
   if (requests.length === 0) return terminal.say('no request was rejected since the members started');
   terminal.table([
     ['LAST (UTC)', 'COUNT', 'USER', 'REQUEST', 'KEYS', 'REASON'],
-    ...requests.map(({ time, count, user, method, keys, reason = '' }) => [
+    ...mergeMembers(requests).map(({ time, count, user, method, keys, reason = '' }) => [
       formatTimestamp(time),
       String(count),
       user ? quoteIfNeeded(user) : '-',
