@@ -127,11 +127,14 @@ export class Segment {
     this.#zeroed = from;
     if (from - end >= chunkBytes / 2 || to <= from) return;
     this.#zeroed = to;
-    await this.file.write(zeros(to - from), from);
+    for (let at = from; at < to; at += zeroWriteBytes)
+      await this.file.write(zeros(Math.min(zeroWriteBytes, to - at)), at);
   }
 }
 
 const smallBatchBytes = 32 << 10;
+/** Linux caches a larger write as one large page, and charges all of it to each later write, as `iotop` shows. */
+const zeroWriteBytes = 16 << 10;
 const initialHeadBytes = 1024;
 let zeroBytes = new Uint8Array(0);
 

@@ -17,8 +17,8 @@ export function hashBytes(bytes: Uint8Array, from: number, to: number, seed: num
   let at = from;
   const last = to - wordBytes;
   if (to - from >= minDataViewBytes) {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    for (; at <= last; at += wordBytes) hash = mix(hash, view.getInt32(at, true));
+    at = to - ((to - from) % wordBytes);
+    hash = mixAll(hash, new DataView(bytes.buffer, bytes.byteOffset + from, at - from));
   }
   for (; at <= last; at += wordBytes) hash = mix(hash, wordAt(bytes, at));
   let rest = 0;
@@ -39,6 +39,17 @@ const wordAt = (bytes: Uint8Array, at: number): number =>
 function mix(hash: number, word: number): number {
   const mixed = hash ^ scrambled(word);
   return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
+}
+
+/** `mix` for every word, written out: with calls in the loop, it takes more than twice as long. */
+function mixAll(seed: number, words: DataView): number {
+  let hash = seed | 0;
+  for (let at = 0, end = words.byteLength; at < end; at += 4) {
+    const word = Math.imul(words.getInt32(at, true), 0xcc9e2d51);
+    const mixed = hash ^ Math.imul((word << 15) | (word >>> 17), 0x1b873593);
+    hash = (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
+  }
+  return hash;
 }
 
 function scrambled(word: number): number {
