@@ -1,16 +1,16 @@
-// The included store of this build beside that of another build, in alternating rounds.
+// The included store of this build beside that of another build.
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
 import { ask, converse, requestOf } from './client.js';
-import type { Cluster } from './clusters.js';
+import { type Cluster, runLoad } from './clusters.js';
 import { median, shown, table } from './figures.js';
 import { putOf, withMembers } from './probes.js';
 import { say, secondsOf } from './processes.js';
 import type { Round, Section } from './section.js';
-import { largePutLoads, loads, serve } from './serving.js';
+import { accessFor, type Load, largePutLoads, loads } from './serving.js';
 
-const watchSamples = 30;
+const watchSamples = 150;
 const watchTimeoutMs = 10_000;
 
 /** From sending the last of several puts until its event arrives from a follower. No later append carries its commit. */
@@ -41,36 +41,26 @@ const watchOnFollower = (cluster: Cluster): Promise<Round> =>
 
 export type Builds = readonly [own: Cluster, baseline: Cluster];
 
-/** The medians of both builds and of their ratios. The first round is not counted, since V8 compiles the code in it. */
-async function compare(
-  builds: Builds,
-  rounds: number,
-  figure: string,
-  load: (cluster: Cluster) => Promise<Round>,
-): Promise<number[]> {
-  const own: number[] = [];
-  const baseline: number[] = [];
-  for (const cluster of builds) await load(cluster);
-  for (let round = 0; round < rounds; round++)
-    for (const cluster of round % 2 === 0 ? builds : [...builds].reverse())
-      (cluster === builds[0] ? own : baseline).push((await load(cluster))[figure] ?? Number.NaN);
-  const ratios = own.map((value, round) => value / (baseline[round] ?? Number.NaN));
-  say(`ratios of ${figure}: ${ratios.map(shown).join(', ')}`);
-  return [own, baseline, ratios].map(median);
+async function ratesOf(builds: Builds, load: Load, seconds: number): Promise<number[]> {
+  const clusters = await Promise.all(builds.map((cluster) => accessFor(cluster, load)));
+  return runLoad({ kind: 'alternating', ...load, clusters, seconds });
 }
 
 export async function measureBaseline(
   builds: Builds,
   isChosen: (load: string) => boolean,
-  rounds: number,
   seconds: number,
 ): Promise<Section> {
   const rows: (string | number)[][] = [];
-  for (const cluster of builds) await serve(cluster, { work: 'put', clients: 6, connections: 3 }, 3 * seconds);
-  for (const [name, load] of Object.entries({ ...loads, ...largePutLoads }).filter(([name]) => isChosen(name))) {
-    const figures = await compare(builds, rounds, 'requests/s', (cluster) => serve(cluster, load, seconds));
-    rows.push([`${name}: requests/s`, ...figures]);
-  }
-  rows.push(['put to event on a follower: ms', ...(await compare(builds, rounds, 'ms', watchOnFollower))]);
+  const addRow = (name: string, [own = Number.NaN, baseline = Number.NaN]: readonly (number | undefined)[]): void => {
+    say(`${name}: ${shown(own)}, baseline ${shown(baseline)}`);
+    rows.push([name, own, baseline, own / baseline]);
+  };
+  // V8 compiles a member's code while it serves its first requests.
+  await ratesOf(builds, { work: 'put', clients: 6, connections: 3 }, seconds);
+  for (const [name, load] of Object.entries({ ...loads, ...largePutLoads }).filter(([name]) => isChosen(name)))
+    addRow(`${name}: requests/s`, await ratesOf(builds, load, seconds));
+  const [own, baseline] = builds;
+  addRow('put to event on a follower: ms', [(await watchOnFollower(own)).ms, (await watchOnFollower(baseline)).ms]);
   return { table: table(['', 'this build', 'baseline', 'ratio'], rows), data: rows };
 }

@@ -2,6 +2,7 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
+import { type AlternatingOptions, alternatingLoad } from './alternating-load.js';
 import { type Access, ask, connectAll, requestOf } from './client.js';
 import { percentile } from './figures.js';
 import { cpuSeconds } from './processes.js';
@@ -117,10 +118,10 @@ async function steadyLoad(options: SteadyOptions): Promise<LoadResult> {
   return resultOf(latencies, start, cpuBefore);
 }
 
-export type LoadOptions = RequestOptions | SteadyOptions | WatchOptions;
+export type LoadOptions = RequestOptions | SteadyOptions | WatchOptions | AlternatingOptions;
 
 const options = JSON.parse(process.argv[2] ?? '') as LoadOptions;
-const run = { requests: requestLoad, steady: steadyLoad, watch: watchLoad }[options.kind] as (
-  options: LoadOptions,
-) => Promise<unknown>;
+const run = { requests: requestLoad, steady: steadyLoad, watch: watchLoad, alternating: alternatingLoad }[
+  options.kind
+] as (options: LoadOptions) => Promise<unknown>;
 process.stdout.write(`${JSON.stringify(await run(options).catch(fail))}\n`, () => process.exit());

@@ -140,8 +140,8 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     async () => sectionOf(await measureLargePuts(beginFresh, rounds, seconds)),
   ],
   baseline: [
-    `Medians of ${rounds} rounds of ${seconds} s`,
-    async () => measureBaseline(await beginBuilds(), isChosen, rounds, seconds),
+    `Means of ${rounds * seconds} s each, in alternating slices`,
+    async () => measureBaseline(await beginBuilds(), isChosen, rounds * seconds),
   ],
   sustained: [
     `One run of ${sustainedMinutes} minutes each`,

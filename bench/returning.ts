@@ -1,6 +1,7 @@
 // A follower returns after it has missed many writes, while clients write to the two other members.
 import { readFileSync } from 'node:fs';
 import type { ClientHttp2Session } from 'node:http2';
+import pRetry from 'p-retry';
 import { ask, call, connectAll } from './client.js';
 import { type Cluster, quorate } from './clusters.js';
 import { type Connected, probe, putOf, withMembers } from './probes.js';
@@ -36,8 +37,12 @@ async function startAgain({ dir, access }: Cluster, { endpoint }: Connected, cor
   const up = [quorate, 'up', '--detach', '--dir', dir];
   if (cores === 'one core') await run('taskset', ['--cpu-list', '0', process.execPath, ...up]);
   else await run(process.execPath, up);
-  for (const session of await connectAll({ ...access, endpoints: [endpoint] }, 1))
-    await ask(session, range({ key: Buffer.from('missed/1') })).finally(() => session.destroy());
+  const read = async (): Promise<void> => {
+    for (const session of await connectAll({ ...access, endpoints: [endpoint] }, 1))
+      await ask(session, range({ key: Buffer.from('missed/1') })).finally(() => session.destroy());
+  };
+  // `up` waits only 20 s for a minority.
+  await pRetry(read, { retries: 1500, minTimeout: 200, factor: 1, maxRetryTime: 300_000 });
 }
 
 const missAndReturn = (cluster: Cluster, megabytes: number, cores: Cores): Promise<Round> =>

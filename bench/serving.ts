@@ -1,10 +1,11 @@
+import type { Access } from './client.js';
 import { type Cluster, leaderOf, runLoad } from './clusters.js';
 import type { LoadResult } from './load.js';
 import { cpuSeconds, memoryMegabytes } from './processes.js';
 import type { Work } from './requests.js';
 import { type Measured, measure, type Round } from './section.js';
 
-interface Load {
+export interface Load {
   readonly work: Work;
   readonly clients: number;
   readonly connections: number;
@@ -28,11 +29,16 @@ const largePuts: Load = { work: 'large-put', clients: 30, connections: 3 };
 const largePutsName = 'put of 16 KB, 30 clients';
 export const largePutLoads: Readonly<Record<string, Load>> = { [largePutsName]: largePuts };
 
-export async function serve(cluster: Cluster, load: Load, seconds: number): Promise<Round> {
-  const { pids } = cluster;
+/** Orders the endpoints for a load. */
+export async function accessFor(cluster: Cluster, load: Load): Promise<Access> {
   const { endpoints } = cluster.access;
   const first = (await leaderOf(cluster)) + (load.onFollower === true ? 1 : 0);
-  const access = { ...cluster.access, endpoints: [...endpoints.slice(first), ...endpoints.slice(0, first)] };
+  return { ...cluster.access, endpoints: [...endpoints.slice(first), ...endpoints.slice(0, first)] };
+}
+
+async function serve(cluster: Cluster, load: Load, seconds: number): Promise<Round> {
+  const { pids } = cluster;
+  const access = await accessFor(cluster, load);
   const before = cpuSeconds(pids);
   const result = await runLoad<LoadResult>({ kind: 'requests', ...load, ...access, seconds, keys: 10_000 });
   return {
