@@ -74,11 +74,12 @@ export function applicationGuide({ title, file, target, files, folder, account, 
   const [destination, ...sources] = [folder, ...files].map(quoteShellIfNeeded);
   return `## ${title}
 
-Copy this folder to each machine that runs ${title}. There, install the files for the account that runs it, here ${markdownCode(account)}:
+Copy this folder to each machine that runs ${title}. In the copy, run this command to install the certificates and the key.
+If ${title} does not run as ${markdownCode(account)}, change the account after ${markdownCode('-o')}:
 
     sudo install -D -m 600 -o ${account} -t ${destination} ${sources.join(' ')}
 
-Then add the settings in ${markdownCode(file)} to ${target}. If you install the files elsewhere, change the paths in them.
+Then add the settings in ${markdownCode(file)} to ${target}. If you install the files elsewhere, change the paths in those settings.
 After a renewal, install the new files and restart ${title}.
 ${note === undefined ? '' : `\n${note}\n`}`;
 }

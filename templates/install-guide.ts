@@ -77,8 +77,8 @@ function installParagraphs({ members, release, firstOptions }: InstallGuide): re
     release,
     '## 2. Run one on each host',
     table(['host', 'installer', 'TCP ports to open'], rows),
-    'Copy each installer to its host, and run it there as root. The cluster starts when all hosts have theirs.\n' +
-      "Installers have the members' private keys, so delete them on the hosts and here.",
+    'Copy each installer to its host, and run it there as root. The cluster starts once all of them have run.\n' +
+      "The installers contain the members' private keys, so delete them afterwards, on the hosts and in this folder.",
     codeBlock('sh install-NAME.sh && rm install-NAME.sh'),
   ];
 }
@@ -87,8 +87,8 @@ const authParagraphs = ({ startsWithAuth }: InstallGuide): readonly string[] => 
   '## 3. Enable auth',
   startsWithAuth
     ? "The members start with the plan's users, and with auth enabled. This step verifies that."
-    : '**Until this step, every certificate of the CA can read and write all keys.**',
-  "This machine has to reach the members' client ports:",
+    : '**Until this step, any client with a certificate from this CA can read and write all keys.**',
+  "Run this command on this machine, which has to reach the members' client ports:",
   codeBlock('quorate bootstrap --yes --dir ..'),
 ];
 
@@ -96,20 +96,23 @@ const inviteCommand = 'quorate invite NAME --role ROLE --dir ..';
 
 const portalOnHost: readonly string[] = [
   codeBlock(inviteCommand),
-  'The first invitation adds a portal to one host, which then needs a new installer and another open port.',
+  'Invited users get their certificates from a web server, the portal. The first invitation adds it to the files of one\n' +
+    "host. Write the installers again, run the one for that host, and open the portal's port, by default 8443.",
 ];
 
 const portalOnThisMachine: readonly string[] = [
   codeBlock('quorate portal --detach --dir ..', inviteCommand),
-  'The portal runs on this machine, by default on port 8443. Invited users have to reach it to get and renew their\n' +
-    'certificates, so start it again after a reboot. If they know this machine by another address, add `--host ADDRESS`.',
+  'The first command starts the portal, the web server where invited users get and renew their certificates. It runs on\n' +
+    'this machine, by default on port 8443, and you have to start it again after a reboot. If users reach this machine at\n' +
+    'another address than the one in the invitation, add `--host ADDRESS`.',
 ];
 
 const accessParagraphs = ({ manifestFolder }: InstallGuide): readonly string[] => [
   '## Give access',
-  'Each user of the plan has a client kit in `../users/`, with a README. To invite a person:',
+  'Each user in the plan, `../quorate.yaml`, has a folder in `../users/` with a certificate, its key and a README.\n' +
+    'Copy this client kit to the machine that needs access. To send a person a link instead, invite them:',
   ...(manifestFolder === undefined ? portalOnHost : portalOnThisMachine),
-  '`quorate user remove NAME --dir ..` ends the access of either.',
+  "To end a user's access, run `quorate user remove NAME --dir ..`.",
 ];
 
 function backupParagraphs({ hostBackups, manifestFolder }: InstallGuide): readonly string[] {
@@ -119,42 +122,46 @@ function backupParagraphs({ hostBackups, manifestFolder }: InstallGuide): readon
       codeBlock('quorate upkeep --install --dir ..'),
       ...(manifestFolder === undefined
         ? [
-            'Or set `upkeep.onHosts: true` in the plan and run new installers, which add a timer and Quorate to each host.',
+            'To have the hosts do that instead, set `upkeep.onHosts: true` in the plan, and write and run the installers again.\n' +
+              'They then install Quorate and a timer on each host.',
           ]
         : []),
     ];
   const { folder, everyHours } = hostBackups;
   return [
-    `The hosts' timers save a backup in ${markdownCode(folder)} every ${everyHours} h, the first within about an hour.`,
+    `A timer on each host saves a backup in ${markdownCode(folder)} every ${everyHours} h, starting within about an hour.`,
   ];
 }
 
 const changeParagraphs = ({ isLongLived, tuning }: InstallGuide): readonly string[] => [
   '## Change the cluster',
-  'Edit `../quorate.yaml`. For users and roles, `quorate apply --dir ..` is enough.\n' +
-    '**All else takes effect only with new installers**: settings, revocations and renewals.',
-  tuning,
+  'Edit the plan, `../quorate.yaml`. If you have changed only users and roles, run `quorate apply --dir ..`.\n' +
+    '**Every other change takes effect only when you run new installers.** That includes settings, and revoked or\n' +
+    'renewed certificates. Write the installers again:',
   codeBlock(writeCommand([])),
   'Run them as in step 2, on one host at a time, and stop if one fails. An installer changes only what differs.\n' +
-    'If its member needs a restart, it waits until that is healthy again. `quorate plan --live --dir ..` shows what is left.\n' +
-    'An installer refuses a restart that would cost the quorum, as while another member is down. `--ignore-quorum` accepts that outage.',
+    'If it has to restart the member, it waits until the member is healthy again.\n' +
+    'To see what you still have to install, run `quorate plan --live --dir ..`.',
+  'An installer refuses a restart that would leave the cluster without a quorum, for example while another member is down.\n' +
+    'To accept that outage, run the installer with `--ignore-quorum`.',
+  tuning,
   isLongLived
-    ? "The members' certificates last as long as the CA. `quorate status` announces its expiry a year ahead."
-    : 'Before the day that `quorate status` names, run `quorate cert renew --all --dir ..` and new installers.\n' +
-      'Give the users their renewed kits.',
+    ? "The members' certificates last as long as the CA. `quorate status` tells you a year before the CA expires."
+    : '`quorate status` shows when the certificates expire. Before then, run `quorate cert renew --all --dir ..`,\n' +
+      'write and run the installers again, and give the users their renewed kits.',
 ];
 
 const lostHostParagraphs: readonly string[] = [
   '## Replace a lost host',
-  'While a majority of the members runs, name the lost member and the address of a new or emptied host.\n' +
-    'The command says what to install:',
+  'If a majority of the members is still running, pass the name of the lost member and the address of a new or wiped\n' +
+    'host to this command. It tells you what to install:',
   codeBlock('quorate member replace NAME ADDRESS --dir ..'),
   'Without a majority, `quorate recover --dir ..` says what to do.',
 ];
 
 const fileParagraphs = ({ files, byOtherTools }: InstallGuide): readonly string[] => [
   '## What is installed',
-  '`NAME/etc/` has the files of each host, to review them. `quorate apply` rewrites them, and this page.',
+  "You can review each member's files in `NAME/etc/`. Don't edit them or this page: `quorate apply` overwrites both.",
   table(
     ['on the host', 'purpose'],
     files.map(({ paths, purpose }) => [paths.map(markdownCode).join(', '), purpose]),
@@ -173,8 +180,10 @@ export function installGuide(guide: InstallGuide): string {
     ...accessParagraphs(guide),
     '## Back up',
     ...backupParagraphs(guide),
-    ...(keepsHistory ? [] : ['The members compact the history of keys themselves (`auto-compaction-retention`).']),
-    'Keep a copy of the parent folder in a safe place: it has the CA key.',
+    ...(keepsHistory
+      ? []
+      : ['The members delete old revisions of keys automatically, as set by `auto-compaction-retention`.']),
+    "Also back up the parent folder in a safe place: it contains the only copy of the CA's key.",
     ...changeParagraphs(guide),
     ...lostHostParagraphs,
     ...fileParagraphs(guide),

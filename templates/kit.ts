@@ -72,7 +72,7 @@ Some commands take one endpoint only. In sh, bash, zsh and fish:
 
 ${commands(`ETCDCTL_ENDPOINTS=${quoteShell(endpoint)} ${save}`)}
 
-In PowerShell, where it stays set:
+In PowerShell, where the variable keeps this value for later commands:
 
 ${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save}`)}`;
   }
@@ -106,7 +106,7 @@ const gatewayText = ({ applicationText }: Kit): string =>
   applicationText === undefined
     ? `
 Clients of etcd's HTTP gateway, such as Patroni and curl, need a password and a certificate without a common name.
-Ask your administrator for a kit from ${markdownCode('quorate user add NAME --for patroni')}.
+For such a client, ask your administrator to create a kit with ${markdownCode('quorate user add NAME --for patroni')}.
 `
     : '';
 
@@ -116,7 +116,7 @@ For other systems, download it from <${etcdctlSources.releases}>.`;
 const renewalText = ({ renews }: Kit): string =>
   renews === true
     ? `
-Your certificate is valid for days only. Set up automatic renewal once. On Linux and macOS:
+Your certificate is short-lived. If you did not enable automatic renewal when you installed this kit, do it now. On Linux and macOS:
 
 ${commands(renewKitLine('daily', 'sh'))}
 
@@ -125,11 +125,11 @@ On Windows:
 ${commands(renewKitLine('daily', 'powershell'))}
 
 Most client libraries read the certificate only at startup, and can't reconnect once it has expired.
-If a service uses this kit, have each renewal restart or reload it (${markdownCode('-Reload')} on Windows):
+If a service uses this kit, have each renewal restart or reload that service (on Windows, the option is ${markdownCode('-Reload')}):
 
 ${commands(reloadExample)}
 `
-    : '\nMost client libraries read the certificate only at startup: restart your service after replacing it.\n';
+    : '\nMost client libraries read the certificate only at startup: restart your service after you replace the certificate.\n';
 
 const mlDsaText = `This kit needs a client that supports ML-DSA certificates (experimental) and TLS 1.3:
 
@@ -143,12 +143,12 @@ Earlier builds of etcdctl and browsers can't connect.`;
 export function kitReadme(kit: Kit): string {
   return `# ${escapeMarkdown(kit.user)} on ${escapeMarkdown(kit.cluster)}
 
-${applicationSection(kit)}This folder contains all you need to use the cluster ${escapeMarkdown(kit.cluster)}${kit.keyIsElsewhere ? ', except your private key: copy the key into it' : ''}.
-Open a terminal in this folder and copy the lines for your shell.
+${applicationSection(kit)}This folder is your client kit. It contains all you need to use the cluster ${escapeMarkdown(kit.cluster)}${kit.keyIsElsewhere ? ', except your private key: copy the key into it' : ''}.
+Open a terminal in this folder and run the lines for your shell, which configure etcdctl.
 
 ${settings(kit)}
 
-Then test it:
+Then test the connection:
 
 ${exampleCommands(kit)}
 
@@ -163,7 +163,7 @@ ${keyRow(kit)}
 | ${markdownCode(fileName(kit.caFile))} | the CA certificate, to verify the servers |
 ${environmentRow(kit)}
 ${passwordText(kit)}
-Other gRPC clients need the same three files and these endpoints:
+Other gRPC clients need the certificate, the key, the CA certificate and these endpoints:
 
 ${kit.endpoints.map((endpoint) => `- ${markdownCode(endpoint)}`).join('\n')}
 ${gatewayText(kit)}

@@ -19,7 +19,7 @@ function certificateRows(plan: Plan, layout: HostLayout): InstalledFile[] {
     row('the CA that clients and peers are verified with', at(ca)),
     row("the member's certificate and **private key** for clients", at(serverCertificate), serverKey),
     row("the member's certificate and **private key** for its peers", at(peerCertificate), peerKey),
-    row('the revoked certificates', hostCrlPath(layout)),
+    row('the list of revoked certificates', hostCrlPath(layout)),
     ...(engineFor(plan).readsInitialAccess ? [initialUsers] : []),
   ];
 }
@@ -34,7 +34,7 @@ function memberUnitRows({ etc, service, prefix }: HostLayout): InstalledFile[] {
       `${unitFolder}/${certificates}.service`,
     ),
     row(
-      'repeat that when the files change, so that a renewal needs no restart',
+      'copy the certificates again whenever they change, so that a renewal needs no restart',
       `${unitFolder}/${certificates}.path`,
       `${certificates}-changed.service`,
     ),
@@ -43,9 +43,9 @@ function memberUnitRows({ etc, service, prefix }: HostLayout): InstalledFile[] {
 
 const upkeepRows = ({ etc, prefix, upkeepTimer }: HostLayout): InstalledFile[] => [
   row('back up and defragment the store, and revoke roles at their end date', upkeepTimer, `${prefix}-upkeep.service`),
-  row('the settings for that', `${etc}/${upkeepFiles.settings}`),
+  row('the settings of the upkeep service', `${etc}/${upkeepFiles.settings}`),
   row(
-    "a certificate and **private key of the store's `root`** for that. It gives root on the host full access to the store. `upkeep.onHosts: false` in the plan removes it",
+    "a certificate and **private key of the store's `root`** for the upkeep service. With it, the host's root account has full access to the store. To remove it, set `upkeep.onHosts: false` in the plan",
     `${etc}/${upkeepFiles.certificate}`,
     upkeepFiles.key,
   ),
@@ -64,15 +64,16 @@ type ReleaseSteps = Pick<InstallSteps, 'release' | 'firstOptions'>;
 const releases: Readonly<Record<Plan['cluster']['engine'], ReleaseSteps>> = {
   included: {
     release:
-      "Each installer has this version of Quorate, with its Node.js. If the hosts' processor differs from this machine's,\n" +
-      'first run `quorate program quorate.tar.gz --arch arm64` (or `x64`), and always add `--program quorate.tar.gz`.',
+      'Each installer contains this version of Quorate and a Node.js runtime. If the hosts have another CPU architecture than\n' +
+      'this machine, first run `quorate program quorate.tar.gz --arch arm64` (or `x64`). Then add `--program quorate.tar.gz`\n' +
+      'whenever you write installers.',
     firstOptions: [],
   },
   etcd: {
     release:
-      "`--etcd` downloads that version for this machine's processor. It also takes the path of a release archive or of the\n" +
-      'program. Without it, a host keeps the etcd that it has. With `cluster.etcdVersion` in the plan instead, all later\n' +
-      'installers have that version, including that of a replaced host.',
+      "`--etcd` downloads that version of etcd for this machine's CPU architecture, and puts it into the installers. It also\n" +
+      'takes the path of a release archive or a binary. Without `--etcd`, each host keeps the etcd that it has.\n' +
+      'To have all future installers contain etcd without this option, set `cluster.etcdVersion` in the plan.',
     firstOptions: ['--etcd', defaultEtcdVersion],
   },
 };
@@ -81,14 +82,17 @@ function releaseSteps(plan: Plan): ReleaseSteps {
   const planned = plannedEtcdVersion(plan);
   if (planned === undefined) return releases[plan.cluster.engine];
   const release =
-    `Each installer has etcd ${planned}, the plan's \`cluster.etcdVersion\`, downloaded for this machine's processor.\n` +
-    'For another processor, or without internet access, always add `--etcd FILE` with its release archive.';
+    `Each installer contains etcd ${planned}, the plan's \`cluster.etcdVersion\`, downloaded for this machine's CPU architecture.\n` +
+    "For another architecture, or without internet access, pass etcd's release archive with `--etcd FILE` each time.";
   return { release, firstOptions: [] };
 }
 
 const recordRows = ({ etc, dataLink }: HostLayout): InstalledFile[] => [
-  row('from the installer: whose member this is, to refuse other and outdated installers', `${etc}/deployment`),
-  row('from the installer: a link to the data. The member does not start while its target is missing', dataLink),
+  row(
+    'from the installer: records the cluster and member of this host, so that a wrong or outdated installer is refused',
+    `${etc}/deployment`,
+  ),
+  row('from the installer: a link to the data. The member does not start while the data is missing', dataLink),
 ];
 
 const toolsRow = ({ toolsLink }: HostLayout): InstalledFile =>
@@ -102,7 +106,7 @@ function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly st
   if (suffix === '') return [];
   const folders = [...new Set(['etc/quorate', crlFolder])];
   return [
-    '**Do not copy `NAME/etc/` as it is: that would overwrite the keys of a cluster without `instance`.** Copy',
+    '**Do not copy `NAME/etc/` as it is: that could overwrite the keys of another cluster on the host.** Copy',
     '',
     ...folders.map((folder) => `- \`NAME/${folder}/\` to \`${hostPath(folder)}/\``),
     '- all other files to the same path below `/`',
@@ -127,13 +131,16 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...certificateRows(plan, layout),
       ...(hasHostUpkeep(plan) ? upkeepRows(layout) : []),
       ...(portalMember === undefined ? [] : portalRows(layout, portalMember)),
-      row(`from the installer: the program, which is linked from \`${commands}\``, `/opt/${service}/`),
+      row(
+        `from the installer: the binary that the member runs, which is linked from \`${commands}\``,
+        `/opt/${service}/`,
+      ),
       ...(layout.toolsRelease === undefined ? [] : [toolsRow(layout)]),
       ...recordRows(layout),
     ],
     tuning:
-      "`cluster.systemd` adds lines to the member's unit, as in `systemd: { Service: { MemoryMax: 4G } }`.\n" +
-      `A drop-in on a host overrides them, and updates keep it: \`systemctl edit ${service}\`.`,
+      "To add directives to the members' unit, set `cluster.systemd` in the plan, as in `systemd: { Service: { MemoryMax: 4G } }`.\n" +
+      `To override them on one host, create a drop-in with \`systemctl edit ${service}\`. Installers keep drop-ins.`,
     byOtherTools: [
       ...renamingLines(layout),
       'To install the files with configuration management instead, keep their modes, make root their owner, install the',
@@ -165,7 +172,8 @@ function imageImportLines({ name }: PodImage): readonly string[] {
 
 export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, image: PodImage): InstallSteps {
   const built =
-    "Each installer has Quorate's image. Building it takes Linux on the same processor, and a Node.js from nodejs.org.";
+    "Each installer contains Quorate's container image. To build it, this machine needs Linux, the same CPU architecture\n" +
+    'as the hosts, and a Node.js from nodejs.org.';
   return {
     requirements: `Each host needs a kubelet that runs the manifests in \`${folder}\`.`,
     manifestFolder: folder,
@@ -178,8 +186,8 @@ export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, i
       ...recordRows(layout),
     ],
     tuning:
-      '`cluster.pod` sets fields of the pod, as in `pod: { resources: { requests: { memory: 1Gi } } }`.\n' +
-      'An installer undoes edits of the manifest.',
+      'To change fields of the pod, set `cluster.pod` in the plan, as in `pod: { resources: { requests: { memory: 1Gi } } }`.\n' +
+      "Don't edit the manifest on a host: the next installer overwrites it.",
     byOtherTools: [
       ...renamingLines(layout),
       'To install the files with configuration management instead, keep their modes, make root their owner, and copy the',
