@@ -14,7 +14,12 @@ import { type Logger, RateLimitedLog } from '../logger.js';
 import { type CertificateRejection, TlsAdmissionControl } from '../tls/admission.js';
 import { cachePeerChains, cachePeerChainsIfNeeded } from '../tls/certificate-id.js';
 import type { CertificateRules } from '../tls/certificate-rules.js';
-import { describeHandshakeFailure, handshakeTimeoutReason, isHangUp } from '../tls/handshake-failures.js';
+import {
+  describeCurveFailure,
+  describeHandshakeFailure,
+  handshakeTimeoutReason,
+  isHangUp,
+} from '../tls/handshake-failures.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { bind } from './bind.js';
 import { awaitClientHello } from './client-hello.js';
@@ -307,7 +312,10 @@ export class Listener {
     // Node does not close the socket, even after a timeout.
     socket.destroy();
     if (isHangUp(error, socket)) this.#options.logger.debug('a client left during the TLS handshake', fields);
-    else this.#logFailure(fields, describeHandshakeFailure(error, socket));
+    else {
+      const ofCurve = describeCurveFailure(error, String(this.#material().options.cert));
+      this.#logFailure(fields, ofCurve ?? describeHandshakeFailure(error, socket));
+    }
   }
 
   #logFailure(fields: Readonly<Record<'remote-addr' | 'url', string>>, reason: string): void {

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 
 // Explains why a handshake failed. Codes are Node's error codes, OpenSSL's reasons (ssl/ssl_err.c) and verification
@@ -48,4 +49,16 @@ export function describeHandshakeFailure(error: NodeJS.ErrnoException, socket?: 
   const verified = socket?.authorizationError;
   const code = typeof verified === 'string' ? verified : (error.code ?? '');
   return verification[code] ?? protocol[code] ?? (typeof verified === 'string' ? verified : error.message);
+}
+
+/**
+ * With TLS 1.2, OpenSSL also finds no shared cipher suite if the client does not offer the curve of the server's key
+ * (RFC 8422, section 5.1).
+ * @param certificate the server's, in PEM
+ * @returns undefined for other failures and other types of keys
+ */
+export function describeCurveFailure({ code }: NodeJS.ErrnoException, certificate: string): string | undefined {
+  if (code !== 'ERR_SSL_NO_SHARED_CIPHER') return undefined;
+  const curve = new X509Certificate(certificate).toLegacyObject().nistCurve;
+  return curve && `${protocol[code]}, or it uses TLS 1.2 without offering ${curve}, the curve of our certificate`;
 }

@@ -202,6 +202,12 @@ test(
     ciphers: 'DEFAULT@SECLEVEL=0',
   }),
 );
+test(
+  stranger,
+  "with TLS 1.2 and without the certificate's curve",
+  'both sides have no cipher suite in common, or it uses TLS 1.2 without offering P-256, the curve of our certificate',
+  (): ConnectionOptions => ({ maxVersion: 'TLSv1.2', ecdhCurve: 'X25519:P-384' }),
+);
 
 test('plain HTTP to an https port is reported as such', async (t) => {
   const { port, logger } = await listenOn(t, identity(t).files);

@@ -4,6 +4,7 @@ import { constants } from 'node:crypto';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
+import { describeCurveFailure } from '#cluster/settings';
 import { WizardError } from '../../errors/errors.js';
 import { type ListenAddress, listenAddressOf } from '../../plan/portal-listen.js';
 import type { PortalFiles } from '../files.js';
@@ -18,6 +19,7 @@ const maxConnectionsPerAddress = 100;
 /** How often it checks whether its files have changed. Each request checks that too. */
 const followMs = 1_000;
 const maintainMs = 60_000;
+const handshakeLogMs = 60_000;
 
 /** Limits the number of concurrent connections from one address. */
 function limitEach(server: Server, max: () => number): void {
@@ -35,6 +37,18 @@ function limitEach(server: Server, max: () => number): void {
       if (left === 0) open.delete(from);
       else open.set(from, left);
     });
+  });
+}
+
+/** Such a client sees only a general alert. Anyone can cause this line, so it is logged at most once a minute. */
+function logCurveFailures(server: Server, portal: Portal): void {
+  let quietUntil = 0;
+  server.on('tlsClientError', (error) => {
+    if (performance.now() < quietUntil) return;
+    const reason = describeCurveFailure(error, portal.files.server.cert);
+    if (reason === undefined) return;
+    quietUntil = performance.now() + handshakeLogMs;
+    portal.log('rejected a client', { reason });
   });
 }
 
@@ -108,6 +122,7 @@ export async function servePortal(portal: Portal): Promise<() => void> {
   portal.onReload = (files) => {
     if (!isDeepStrictEqual(materialOf(files), materialOf(portal.files))) server.setSecureContext(materialOf(files));
   };
+  logCurveFailures(server, portal);
   server.maxConnections = maxConnections;
   limitEach(server, () => (portal.files.settings.url === undefined ? maxConnectionsPerAddress : maxConnections));
   await listen(server, address);

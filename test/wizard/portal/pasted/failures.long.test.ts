@@ -5,6 +5,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { freePort } from '../../../support/ports.js';
+import { execute } from '../../../support/programs.js';
 import { quorate } from '../../../support/quorate.js';
 import { releasedMain } from '../../../support/released.js';
 import { asRoot } from '../../../support/required-tools.js';
@@ -180,4 +181,11 @@ serial('the portal refuses to renegotiate TLS', async (t) => {
   client.stdin.write('R\n');
   await until('the second handshake', () => /RENEGOTIATING.*(no renegotiation|verify return)/s.test(output));
   t.regex(output, /no renegotiation/);
+});
+
+serial('the portal logs the curve that a TLS 1.2 client has to offer', async (t) => {
+  const { url, events } = await portalOf(t);
+  const words = ['s_client', '-connect', new URL(url).host, '-tls1_2', '-groups', 'X25519:P-521'];
+  await t.throwsAsync(execute('openssl', words, { timeout: 20_000 }), { message: /handshake failure/ });
+  await until('it is logged', () => events.some(({ reason = '' }) => /without offering P-(256|384)/.test(reason)));
 });
