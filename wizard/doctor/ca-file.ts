@@ -1,10 +1,12 @@
 import { authorityUsageFindings, readCertificates } from '#pki';
 import { withKeyUsageHint } from '../certificates/verify/repair.js';
 import { type DoctorFinding, toDoctorFindings } from './finding.js';
+import { caFileKeyTypeFindings } from './key-type.js';
 
 /** Checks a CA file for what no certificate's chain shows. Those checks report a file that is unreadable. */
 export async function caFileFindings(path: string): Promise<DoctorFinding[]> {
   const authorities = await readCertificates(path).catch(() => []);
   const found = authorities.flatMap((each) => authorityUsageFindings(each, path));
-  return toDoctorFindings([{ title: 'CA', where: path, findings: await withKeyUsageHint(found, path) }]);
+  const ofUsages = toDoctorFindings([{ title: 'CA', where: path, findings: await withKeyUsageHint(found, path) }]);
+  return [...ofUsages, ...(await caFileKeyTypeFindings(path))];
 }

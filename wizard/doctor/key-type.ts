@@ -1,5 +1,13 @@
 import { join } from 'node:path';
-import { authorityState, certificateKeyType, certificatesOf, defaultKeyType, readCertificate } from '#pki';
+import {
+  authorityState,
+  type Certificate,
+  certificateKeyType,
+  certificatesOf,
+  defaultKeyType,
+  readCertificate,
+  readCertificates,
+} from '#pki';
 import { listCertificates } from '../certificates/managed.js';
 import type { Plan } from '../plan/plan.js';
 import { manualPath } from '../version.js';
@@ -22,15 +30,26 @@ async function issuedKeyFindings(plan: Plan, dir: string): Promise<DoctorFinding
   return found;
 }
 
+function datedCaFindings(authorities: readonly Certificate[], where: string, hint: string): DoctorFinding[] {
+  for (const certificate of authorities) {
+    const type = datedKeyTypes[certificateKeyType(certificate) ?? ''];
+    if (type !== undefined)
+      return [doctorInfoFinding('ca-key-type', where, `${certificate.commonName} has ${type} key`, hint)];
+  }
+  return [];
+}
+
+/** For a CA without a plan. Other checks report a file that is unreadable. */
+export async function caFileKeyTypeFindings(path: string): Promise<DoctorFinding[]> {
+  const authorities = await readCertificates(path).catch(() => []);
+  return datedCaFindings(authorities, path, 'when you next replace this CA, give the new one a P-384 key');
+}
+
 /** One note if the CA, or a CA above it, has a key type that is no longer recommended; otherwise one for each such key in issued/. */
 export async function keyTypeFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const ca = await authorityState(join(dir, pkiFolder));
   if (ca.state !== 'whole') return [];
-  for (const certificate of certificatesOf(ca)) {
-    const type = datedKeyTypes[certificateKeyType(certificate) ?? ''];
-    if (type === undefined) continue;
-    const hint = `${manualPath('how-to/ca-rotation')} shows how to move to pki.keyType: ${defaultKeyType}`;
-    return [doctorInfoFinding('ca-key-type', 'the CA', `${certificate.commonName} has ${type} key`, hint)];
-  }
-  return issuedKeyFindings(plan, dir);
+  const hint = `${manualPath('how-to/ca-rotation')} shows how to move to pki.keyType: ${defaultKeyType}`;
+  const found = datedCaFindings(certificatesOf(ca), 'the CA', hint);
+  return found.length > 0 ? found : issuedKeyFindings(plan, dir);
 }

@@ -172,6 +172,19 @@ test('a CA without a key usage gets a note, whose hint satisfies strict clients'
   t.true(await isStrictlyValid('ca-with-usage.crt'));
 });
 
+test('a P-256 CA gets one note without DIR', async (t) => {
+  const site = await tutorial(t, `leaf server ca db ${forServer}; leaf client ca app ${forClient}`);
+  await site.start();
+  const commands = [
+    ['doctor', ...site.options()],
+    ['doctor', site.unit],
+    ['cert', 'verify', site.folder],
+    ['cert', 'verify', site.at('server.crt')],
+  ];
+  for (const words of commands)
+    t.is((await runHere(words)).stdout.match(/^note .*ca has a P-256 key/gm)?.length, 1, words.join(' '));
+});
+
 test('each TLS mistake at an endpoint is one error, and the member is not called down', async (t) => {
   const site = await tutorial(t, `ca other; leaf server ca db ${forServer}; leaf client ca app ${forClient}`);
   await site.start();

@@ -28,7 +28,7 @@ function workshop(t: ExecutionContext) {
   const openssl = (line: string): void => {
     execFileSync('openssl', line.split(' '), { cwd: folder, stdio: ['ignore', 'ignore', 'ignore'] });
   };
-  const newKey = (kind: 'ec' | 'rsa'): string => (kind === 'ec' ? 'ec -pkeyopt ec_paramgen_curve:P-256' : 'rsa:2048');
+  const newKey = (kind: 'ec' | 'rsa'): string => (kind === 'ec' ? 'ec -pkeyopt ec_paramgen_curve:P-384' : 'rsa:2048');
   const authority = (name: string, commonName = name): void =>
     openssl(
       `req -x509 -newkey ${newKey('ec')} -nodes -keyout ${name}.key -out ${name}.crt -subj /CN=${commonName} -days 3650 -addext keyUsage=keyCertSign,cRLSign`,

@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { resolve, sep } from 'node:path';
 import { findingImpacts, type LedgerLookup, readText } from '#pki';
 import { verifyDir, withOptionalLedger } from '../../../certificates/verify/dir.js';
 import {
@@ -22,7 +22,8 @@ import {
   verifyCertificates,
   verifyCrls,
 } from '../../../certificates/verify/verify.js';
-import { severityLabels } from '../../../doctor/finding.js';
+import { type DoctorFinding, explainFinding, findingJson, severityLabels } from '../../../doctor/finding.js';
+import { caFileKeyTypeFindings } from '../../../doctor/key-type.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import type { SkippedCheck } from '../../../errors/skipped.js';
 import { usageError } from '../../../errors/usage.js';
@@ -46,14 +47,19 @@ export async function certVerifyCommand(context: Context, given: Options<'cert v
     paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlanOrStandalone(context);
   const skipped: SkippedCheck[] = [];
   const skip = (check: SkippedCheck): void => void skipped.push(check);
+  const caFiles = new Set([resolveOptionalPath(given.ca)]);
   const verified = await withOptionalLedger(dir, skip, async (register) => [
-    ...(paths.length > 0 ? await verifyPaths(paths, plan, register, options, given, skip) : []),
+    ...(paths.length > 0 ? await verifyPaths(paths, plan, register, options, given, skip, caFiles) : []),
     ...(live ? await verifyEndpoints(context, plan, register, given) : []),
     ...(paths.length === 0 && !live && plan !== undefined ? await verifyDir(plan, register, options) : []),
   ]);
-  return conclude(terminal, verified, [...verified.flatMap((each) => each.skipped ?? []), ...skipped], given);
+  // `doctor` has this note for the CA in DIR, with the way to replace it.
+  const others = [...caFiles].flatMap((path) => (path === undefined || path.startsWith(dir + sep) ? [] : path));
+  const notes = (await mapConcurrent(others, caFileKeyTypeFindings)).flat();
+  return conclude(terminal, verified, notes, [...verified.flatMap((each) => each.skipped ?? []), ...skipped], given);
 }
 
+/** @param caFiles gets the CA files that belong to these paths */
 async function verifyPaths(
   paths: readonly string[],
   plan: Plan | undefined,
@@ -61,6 +67,7 @@ async function verifyPaths(
   options: VerifyOptions,
   given: Options<'cert verify'>,
   skip: (check: SkippedCheck) => void,
+  caFiles: Set<string | undefined>,
 ): Promise<VerificationResult[]> {
   const { dir } = options;
   const known: VerifyTarget[] =
@@ -70,6 +77,8 @@ async function verifyPaths(
     ca: given.ca,
   });
   skipped.forEach(skip);
+  for (const { path } of authorities) caFiles.add(path);
+  for (const subject of subjects) caFiles.add(subject.ca);
   const authority = authorityPaths(dir);
   const ca = resolveOptionalPath(given.ca);
   const asked = resolveOptionalPath(given.crl);
@@ -138,6 +147,7 @@ const colors = { error: 'red', warning: 'yellow', info: 'green' } as const;
 function conclude(
   terminal: Terminal,
   verified: readonly VerificationResult[],
+  notes: readonly DoctorFinding[],
   skipped: readonly SkippedCheck[],
   given: Options<'cert verify'>,
 ): ExitCode {
@@ -145,9 +155,11 @@ function conclude(
     verified.flatMap(({ findings }) => findings).filter((finding) => finding.severity === severity).length;
   const errors = count('error');
   const warnings = count('warning');
-  if (given.json === true) terminal.json({ errors, warnings, verified: verified.map(plain), skipped });
+  if (given.json === true)
+    terminal.json({ errors, warnings, verified: verified.map(plain), notes: notes.map(findingJson), skipped });
   else {
     for (const each of verified) sayVerified(terminal, each);
+    for (const each of notes) sayNote(terminal, each);
     printSkippedChecks(terminal, skipped);
   }
   return reportFindingTotals(terminal, given, verified.length, errors, warnings, skipped.length);
@@ -169,4 +181,10 @@ function sayVerified(terminal: Terminal, { title, where, findings }: Verificatio
     // A command that resolves several findings is printed after the last of them.
     if (next !== undefined && next !== findings[at + 1]?.next) terminal.result(`    next: ${next}`);
   }
+}
+
+function sayNote(terminal: Terminal, note: DoctorFinding): void {
+  terminal.result(`${terminal.paint(colors.info, severityLabels.info)} ${note.where}: ${note.what}`);
+  terminal.result(`    why:  ${explainFinding(note)}`);
+  terminal.result(`    next: ${note.hint}`);
 }
