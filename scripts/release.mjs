@@ -1,5 +1,5 @@
 // `npm run release [-- NODE-ARCHIVE…]`: writes all artifacts of this version to dist/release/, with their checksums.
-// The running Node.js goes into the archive, the Debian package and the image; each official archive adds an archive and a package.
+// `quorate program` chooses the Node.js of the archive, the Debian package and the image; each official archive adds an archive and a package.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

@@ -13,6 +13,9 @@ file_facts() { find "$@" -type f -exec sha256sum {} + 2>/dev/null | sed 's/^/fil
 # The content of a file without secrets, from which deploy tells what kind of change it has.
 text_fact() { [ ! -r "$1" ] || echo "text $1 $(one_line_base64 "$1")"; }
 
+# Prints the key $1 with the version of Node.js in the release in folder $2, as its SBOM says.
+node_fact() { sed -n "s,.*pkg:generic/node@\([0-9.]*\).*,$1 \1,p" "$2/sbom.cdx.json" 2>/dev/null || true; }
+
 inspect() {
   echo "architecture $(uname -m)"
   used_data | sed 's/^/data /'

@@ -67,6 +67,7 @@ runtime_facts() {
   text_fact "$uploaded_manifest"
   image=$(image_of "$manifest")
   echo "${image%@*}" | sed -nE 's,.*:v?([0-9]+[.][0-9]+[.][0-9]+)[^/]*$,version \1,p'
+  for pid in $(member_pids); do node_fact node "/proc/$pid/root/opt/quorate/${image##*:}"; done
   case $image in
     "$repository":*) if [ -e "$ready/image" ] && images | grep -qxF "$(tag_in "$ready/image")"; then echo "program $(cat "$ready/image")"; fi ;;
     *) echo "program $image" ;;

@@ -32,6 +32,7 @@ async function run(t: ExecutionContext, commands: string): Promise<string> {
     PATH: [bin, dirname(process.execPath), process.env.PATH].join(':'),
     QUORATE_PLAIN: '1',
     NO_COLOR: '1',
+    NODEJS_ORG_MIRROR: process.env.NODEJS_ORG_MIRROR,
   };
   const script = `stty cols 200 rows 50\nip link set lo up\n${commands}`;
   const command = `${isolated} sh -ec ${quoteShell(script)}`;

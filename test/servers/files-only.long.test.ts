@@ -16,7 +16,7 @@ import { until } from '../support/wait.js';
 import { nodeAddress, startKubelet } from './node.js';
 import { adminAt, adminIn, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
-import { clientOf, folderWithPlan } from './site.js';
+import { assertNoProblems, clientOf, folderWithPlan } from './site.js';
 import { installQuorate } from './workstation.js';
 
 const dir = '/root/quorate';
@@ -135,7 +135,7 @@ for (const engine of enginesOr('etcd')) {
     const status = await quorate('status');
     t.regex(status, /last good backup: \d/);
     t.notRegex(status, /saved none/);
-    t.regex(await quorate('doctor'), /^no problems found/m);
+    assertNoProblems(t, await quorate('doctor'));
 
     // The test can't wait for a day, so the edit shortens the retention.
     const unit = serviceName({ engine });

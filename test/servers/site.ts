@@ -84,3 +84,9 @@ export const stateOf = (server: Server): Promise<string> =>
   server.run(
     'find /etc/quorate* /etc/systemd/system -type f -exec sha256sum {} + | sort; systemctl show -p InvocationID quorate etcd',
   );
+
+/** Asserts that `doctor` has found no problem but the age of this machine's Node.js, which servers get without a network. */
+export function assertNoProblems(t: ExecutionContext, output: string): void {
+  const outdated = output.match(/on\s+the\s+outdated\s+Node\.js/g)?.length;
+  t.regex(output, outdated === undefined ? /^no problems found/m : new RegExp(`^0 errors, ${outdated} warning`, 'm'));
+}

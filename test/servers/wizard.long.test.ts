@@ -4,6 +4,7 @@ import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { choose } from '../support/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
+import { assertNoProblems } from './site.js';
 import { acceptHost, typePassphrase, wizardJourney } from './wizard-journey.js';
 import { giveKey, installQuorate, keyPassphrase, openShell, serveOnNetwork, slowMs } from './workstation.js';
 
@@ -56,7 +57,7 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await shell.reply(/Back to the menu\? \(Y\/n\)/, 'n');
   await shell.ends();
   t.regex(await shell.run('quorate cert renew --all --yes'), /uploaded certificates to m1/);
-  t.regex(await shell.run('quorate doctor'), /no problems found/);
+  assertNoProblems(t, await shell.run('quorate doctor'));
   t.regex(await shell.run('systemctl --user stop quorate-upkeep-demo.timer && quorate doctor'), /timer is not active/);
   await shell.run('quorate deploy --remove --data --yes');
   t.true((await shell.run('readlink -e /usr/local/bin/quorate')).includes(command));

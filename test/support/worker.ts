@@ -42,6 +42,8 @@ export default function setUpWorker(): void {
   const files = [test.meta.file, ...process.argv.slice(2)];
   const node = process.env.QUORATE_INTEROP_NODE;
   if (node && files.some((file) => copiesNode.test(`/${file}`))) startProgramsWith(node);
+  // Otherwise a test on an outdated Node.js would download another one for its releases. This URL opens no connection.
+  process.env.NODEJS_ORG_MIRROR ??= 'offline:';
   const group = process.env.QUORATE_TEST_CGROUP;
   if (group) takeEqualCpuShare(group);
   failOnLeftovers();

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 import { parseJson } from '../util/input.js';
 import { responseTimeoutMs } from './health.js';
+import { versionSchema } from './versions.js';
 
 export const upkeepPrefix = '/quorate/upkeep/';
 
@@ -21,6 +22,8 @@ const reportSchema = z.object({
   backupAt: z.iso.datetime().exactOptional(),
   /** When the newest backup that is on its disk was saved. */
   newestAt: z.iso.datetime().exactOptional(),
+  /** The version of Node.js. Absent up to release 0.5.0. */
+  node: versionSchema.exactOptional(),
   errors: z.array(z.string()),
 });
 

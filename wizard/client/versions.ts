@@ -8,7 +8,12 @@ import { adminFiles } from '../workspace/admin-files.js';
 import { responseTimeoutMs } from './health.js';
 import { fetchPage, type TlsCredentials } from './pages.js';
 
-const versionPageSchema = z.object({ quorate: z.string().regex(/^[\w.+-]{1,40}$/) });
+export const versionSchema = z.string().regex(/^[\w.+-]{1,40}$/);
+
+/** `node` is missing up to release 0.5.0. */
+const versionPageSchema = z.object({ quorate: versionSchema, node: versionSchema.optional() });
+
+export type MemberVersions = z.infer<typeof versionPageSchema>;
 
 /** Root's certificate and the CA, for HTTP requests to members. */
 export async function rootTls(dir: string): Promise<TlsCredentials> {
@@ -17,20 +22,20 @@ export async function rootTls(dir: string): Promise<TlsCredentials> {
   return { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
 }
 
-/** The versions of Quorate that members run, by name. Members that run etcd or do not respond are left out. */
+/** The versions of Quorate and Node.js that members run, by name. Members that run etcd or do not respond are left out. */
 export async function quorateVersions(
   plan: Plan,
   dir: string,
   signal: AbortSignal,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<ReadonlyMap<string, MemberVersions>> {
   const tls = await rootTls(dir);
   const found = plan.members.map(async (member) => {
     const url = `${clientUrl(member)}/version`;
     const page = await withTimeout(responseTimeoutMs, signal, (timeout) => fetchPage(url, tls, timeout)).catch(
       () => undefined,
     );
-    const version = parseJson(versionPageSchema, page?.body ?? '')?.quorate;
-    return version === undefined ? [] : [[member.name, version] as const];
+    const versions = parseJson(versionPageSchema, page?.body ?? '');
+    return versions === undefined ? [] : [[member.name, versions] as const];
   });
   return new Map((await Promise.all(found)).flat());
 }

@@ -19,8 +19,6 @@ export interface Platform {
   readonly nodeVersion: string;
   /** `bin/node`, its license and `node_modules/`. Binaries have their `content`. */
   readonly files: readonly TarEntry[];
-  /** The shared libraries that they need, for a container image. Only this machine's are known. */
-  readonly libraries?: () => TarEntry[];
 }
 
 const mainPath = 'dist/bundle/main.js';

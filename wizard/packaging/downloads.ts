@@ -14,7 +14,12 @@ import { cacheFolder } from '../util/fast-loading.js';
 export interface DownloadOptions {
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;
+  /** How long the server may take for its first response. */
+  readonly firstResponseMs?: number;
 }
+
+/** A file could not be fetched. One that fails its verification is another error. */
+export class UnavailableError extends WizardError {}
 
 const timeoutMs = 600_000;
 const nodeSums = 'SHASUMS256.txt';
@@ -49,24 +54,25 @@ interface PublishedArchive {
 const withoutCredentials = (url: string): string => url.replace(/\/\/[^/]*@/, '//');
 
 /** @returns its path in the cache @throws WizardError `engine-missing` */
-async function downloadVerified(archive: PublishedArchive, { signal, progress }: DownloadOptions): Promise<string> {
+async function downloadVerified(archive: PublishedArchive, options: DownloadOptions): Promise<string> {
+  const { signal, progress, firstResponseMs } = options;
   const { program, server, version, name, sumsFile, hint } = archive;
   const path = join(cacheFolder(), `${program}-v${version}`, name);
   if (await pathExists(path)) return path;
   const base = `${server.replace(/\/$/, '')}/v${version}`;
   const { downloadBytes } = await import('./http.js');
-  const download = (file: string): Promise<Buffer> => {
+  const download = (file: string, responseMs?: number): Promise<Buffer> => {
     const url = `${base}/${file}`;
     progress(`downloading ${withoutCredentials(url)}`);
-    return downloadBytes(url, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])).catch(
+    return downloadBytes(url, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]), responseMs).catch(
       (cause: NodeJS.ErrnoException) => {
         signal.throwIfAborted();
         const what = `can't download ${withoutCredentials(url)}: ${cause.message || cause.code}`;
-        throw new WizardError('engine-missing', what, { cause, hint });
+        throw new UnavailableError('engine-missing', what, { cause, hint });
       },
     );
   };
-  const sums = await download(sumsFile);
+  const sums = await download(sumsFile, firstResponseMs);
   const content = await download(name);
   if (hash('sha256', content) !== findChecksum(sums.toString(), name))
     throw new WizardError(
@@ -136,10 +142,14 @@ export async function downloadPackage(
     signal.throwIfAborted();
     const { stderr, message } = cause as Error & { readonly stderr?: string };
     const hint = `it needs npm and its registry; or run quorate program FILE.tar.gz on another machine, then ${command('deploy --program FILE.tar.gz')}`;
-    throw new WizardError('engine-missing', `can't download ${name} ${version}: ${stderr?.split('\n')[0] || message}`, {
-      cause,
-      hint,
-    });
+    throw new UnavailableError(
+      'engine-missing',
+      `can't download ${name} ${version}: ${stderr?.split('\n')[0] || message}`,
+      {
+        cause,
+        hint,
+      },
+    );
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

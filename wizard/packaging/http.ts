@@ -6,18 +6,22 @@ import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
 import { readAtMost } from '../util/input.js';
 
-const responseTimeoutMs = 30_000;
+const defaultResponseTimeoutMs = 30_000;
 const maxRedirects = 5;
 const maxBytes = 256 * 1024 ** 2;
 
-function get(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
+function get(url: URL, signal: AbortSignal, responseTimeoutMs: number): Promise<IncomingMessage> {
   const proxy = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname) ? '' : getProxyForUrl(url.href);
-  const agent = proxy === '' ? false : new HttpsProxyAgent(proxy, { signal });
+  // Destroying the request does not close a connection to a proxy that has not responded.
+  const abandoned = new AbortController();
+  const agent =
+    proxy === '' ? false : new HttpsProxyAgent(proxy, { signal: AbortSignal.any([signal, abandoned.signal]) });
   return new Promise((resolve, reject) => {
     const request = (url.protocol === 'https:' ? getTls : getPlain)(url, { agent, signal });
     const timer = setTimeout(() => {
       reject(new Error(`no response within ${responseTimeoutMs / 1000} s`));
       request.destroy();
+      abandoned.abort();
     }, responseTimeoutMs).unref();
     request.on('error', reject).once('response', (response) => {
       clearTimeout(timer);
@@ -27,10 +31,14 @@ function get(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
 }
 
 /** Follows redirects, and honours HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
-export async function downloadBytes(address: string, signal: AbortSignal): Promise<Buffer> {
+export async function downloadBytes(
+  address: string,
+  signal: AbortSignal,
+  responseTimeoutMs = defaultResponseTimeoutMs,
+): Promise<Buffer> {
   let url = new URL(address);
   for (let redirects = 0; redirects <= maxRedirects; redirects += 1) {
-    const response = await get(url, signal);
+    const response = await get(url, signal, responseTimeoutMs);
     const { statusCode = 0, headers } = response;
     if (statusCode === 200) return readAtMost(response, maxBytes, () => new Error('it is too large'));
     response.destroy();

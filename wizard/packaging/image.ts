@@ -1,4 +1,3 @@
-import assert from 'node:assert';
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { WizardError } from '../errors/errors.js';
@@ -6,9 +5,9 @@ import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
 import { imageName, version } from '../version.js';
 import { executableLinkPath, releaseInstallPath } from './archive.js';
-import { type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
-import { checkOwnNode, ownPlatform } from './own-platform.js';
-import { ownArchitecture, type PlatformOptions } from './platform.js';
+import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
+import { checkOwnNode, ownLibraries } from './own-platform.js';
+import { choosePlatform, ownArchitecture, type PlatformOptions } from './platform.js';
 import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.js';
 
 /** The architecture names of container images, where they differ from `uname -m`. */
@@ -22,22 +21,27 @@ const imageObstacle = (architecture: string): Finding => ({
   hint: `run quorate program FILE.image.tar there, then ${command('deploy --program FILE.image.tar')}; or set cluster.image`,
 });
 
-/** Why this machine can't build an image, which gets the running Node.js and its C libraries. */
-export function findImageObstacle(options: Pick<PlatformOptions, 'architecture' | 'node'> = {}): Finding | undefined {
-  const { architecture = ownArchitecture(), node } = options;
-  return node === undefined && checkOwnNode(architecture) === undefined ? undefined : imageObstacle(architecture);
-}
+/** Why this machine can't build an image, which gets the C libraries of the running Node.js. */
+export const findImageObstacle = (architecture = ownArchitecture()): Finding | undefined =>
+  checkOwnNode(architecture) === undefined ? undefined : imageObstacle(architecture);
 
-/** Downloads nothing. @throws WizardError `engine-missing` */
-export function chooseImagePlatform(options: PlatformOptions): Platform {
-  const obstacle = findImageObstacle(options);
+/** @throws WizardError `engine-missing` */
+export async function chooseImagePlatform(options: PlatformOptions): Promise<Platform> {
+  const { architecture = ownArchitecture() } = options;
+  const obstacle = findImageObstacle(architecture);
   if (obstacle !== undefined) throw new WizardError('engine-missing', obstacle.what, { hint: obstacle.hint });
-  return ownPlatform();
+  return choosePlatform({ ...options, architecture });
 }
 
-export function sharedLibraryEntries({ libraries }: Platform): TarEntry[] {
-  assert(libraries, 'the platform of an image comes from chooseImagePlatform');
-  return libraries();
+/** @throws WizardError `engine-missing` */
+export function sharedLibraryEntries({ files }: Platform): TarEntry[] {
+  const needed = nativeRequirements(files).libraries;
+  const entries = ownLibraries(needed);
+  const missing = needed.find((name) => !entries.some(({ path }) => path.endsWith(`/${name}`)));
+  if (missing === undefined) return entries;
+  throw new WizardError('engine-missing', `the image needs the library ${missing}, which this machine lacks`, {
+    hint: 'install it here, or name another Node.js with --node',
+  });
 }
 
 /** A container image has nothing but the release and its libraries: no shell, no package manager. */

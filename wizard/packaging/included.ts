@@ -16,7 +16,8 @@ import {
   packImage,
   sharedLibraryEntries,
 } from './image.js';
-import { choosePlatform } from './platform.js';
+import { isOlderNode, satisfiesNode, wantedNodeVersion } from './node-versions.js';
+import { choosePlatform, warnOfOutdatedNode } from './platform.js';
 import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
 import { packCompressedTar, parentFolderEntries, readArchive, readEntryContent, type TarEntry } from './tar.js';
 
@@ -32,6 +33,7 @@ async function buildHash(files: readonly TarEntry[]): Promise<string> {
 interface Build {
   readonly version: string;
   readonly architecture: string;
+  readonly nodeVersion: string;
   /** Relative to the folder of the release. */
   readonly files: readonly TarEntry[];
 }
@@ -42,7 +44,7 @@ let lastBuilt:
   | undefined;
 
 /** As its SBOM says. */
-function nodeVersionIn({ files }: Build): string {
+function nodeVersionIn(files: readonly TarEntry[]): string {
   const texts = files.filter(({ path }) => path.endsWith('.cdx.json')).map(({ path }) => bytesAt(files, path));
   return /pkg:generic\/node@([\d.]+)/.exec(texts.join())?.[1] ?? 'unknown';
 }
@@ -55,18 +57,31 @@ function requireMlDsaSupport({ needsMlDsa }: ReleaseRequest, node: string): void
   });
 }
 
+/** The host's release, if a failed download would otherwise take it back to an older Node.js for no new version of Quorate. */
+function releaseToKeep({ installed, node, warn }: ReleaseRequest, { nodeVersion }: Platform): Release | undefined {
+  if (node !== undefined || installed?.version !== version()) return undefined;
+  if (satisfiesNode(nodeVersion, wantedNodeVersion(installed.nodeVersion))) return undefined;
+  if (!isOlderNode(nodeVersion, installed.nodeVersion)) return undefined;
+  warn(`hosts that have Node.js ${installed.nodeVersion} keep their release`);
+  return installed;
+}
+
 /** For members that systemd runs. @throws WizardError `engine-missing` */
 export async function includedRelease(request: ReleaseRequest): Promise<Release> {
   const { program, service } = request;
   if (program !== undefined) {
     const build = await readBuild(program);
-    requireMlDsaSupport(request, nodeVersionIn(build));
+    requireMlDsaSupport(request, build.nodeVersion);
+    warnOfOutdatedNode(build.nodeVersion, request);
     return toRelease(build, service);
   }
   const platform = await choosePlatform(request);
-  requireMlDsaSupport(request, platform.nodeVersion);
+  const kept = releaseToKeep(request, platform);
+  if (kept !== undefined) return kept;
+  const { architecture, nodeVersion } = platform;
+  requireMlDsaSupport(request, nodeVersion);
   if (lastBuilt?.platform !== platform || lastBuilt.service !== service) {
-    const build = { version: version(), architecture: platform.architecture, files: releaseFiles(platform) };
+    const build = { version: version(), architecture, nodeVersion, files: releaseFiles(platform) };
     lastBuilt = { platform, service, release: toRelease(build, service) };
   }
   return lastBuilt.release;
@@ -103,6 +118,7 @@ async function readBuild(path: string): Promise<Build> {
     throw notARelease(path, '.tar.gz');
   return {
     version: found,
+    nodeVersion: nodeVersionIn(entries),
     architecture,
     files: entries.map((entry) => ({ ...entry, path: entry.path.slice(home.length) })),
   };
@@ -112,12 +128,15 @@ async function readBuild(path: string): Promise<Build> {
 export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const name = imageName(version(), request.service);
   if (request.program !== undefined) return readImage(request.program, name);
-  const platform = chooseImagePlatform(request);
+  const platform = await chooseImagePlatform(request);
+  const kept = releaseToKeep(request, platform);
+  if (kept !== undefined) return kept;
   const id = `${name}@${await buildHash([...releaseFiles(platform), ...sharedLibraryEntries(platform)])}`;
   return {
     id,
     version: version(),
     architecture: platform.architecture,
+    nodeVersion: platform.nodeVersion,
     archive: memoizeArchive(() => buildContainerImage(platform, name)),
   };
 }

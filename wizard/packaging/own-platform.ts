@@ -70,10 +70,12 @@ function loadNativeModules(): readonly string[] {
 /** Before 2.34, glibc loads these when the first name is looked up. */
 const nameServices = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
 
-function librariesAmong(loaded: readonly string[]): TarEntry[] {
-  const linked = loaded.filter((path) => isCommonLibrary(basename(path)));
+/** This machine's shared libraries, for a container image. @param needed by another Node.js than the running one */
+export function ownLibraries(needed: readonly string[]): TarEntry[] {
+  const linked = loadNativeModules().filter((path) => isCommonLibrary(basename(path)));
   const folder = dirname(linked.find((path) => basename(path).startsWith('libc.so')) ?? '/lib/');
-  const late = nameServices.map((name) => join(folder, name)).filter((path) => existsSync(path));
+  const unlinked = needed.filter((name) => !linked.some((path) => basename(path) === name));
+  const late = [...nameServices, ...unlinked].map((name) => join(folder, name)).filter((path) => existsSync(path));
   return [...new Set([...linked, ...late])].sort().map((path) => ({ path: path.slice(1), mode: 0o755, source: path }));
 }
 
@@ -117,6 +119,13 @@ function readOwnPlatform(): Platform {
       { path: nodeLicensePath, mode: 0o644, content: ownNodeLicense() },
       ...packages,
     ],
-    libraries: () => librariesAmong(loaded),
   };
+}
+
+const isTokenFile = ({ path }: TarEntry): boolean => path.startsWith('node_modules/pkcs11js/');
+
+/** Adds the module for CA keys on tokens, if this machine has compiled one that fits. Members don't use it. */
+export function withTokenSupport(platform: Platform): Platform {
+  if (platform.files.some(isTokenFile) || checkOwnNode(platform.architecture) !== undefined) return platform;
+  return { ...platform, files: [...platform.files, ...ownPlatform().files.filter(isTokenFile)] };
 }

@@ -6,8 +6,16 @@ import { basename } from 'node:path';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
-import { type DownloadOptions, downloadNode, downloadPackage, isVersion, readVerified } from './downloads.js';
+import {
+  type DownloadOptions,
+  downloadNode,
+  downloadPackage,
+  isVersion,
+  readVerified,
+  UnavailableError,
+} from './downloads.js';
 import { readElfArchitecture } from './elf.js';
+import { defaultNodeVersion, isOutdatedNode, satisfiesNode, wantedNodeVersion } from './node-versions.js';
 import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
 import {
   externalPackageNames,
@@ -20,9 +28,6 @@ import {
 } from './packages.js';
 import { readArchive, type TarEntry } from './tar.js';
 
-/** Fixed, so that one version of Quorate gives every administrator the same release. */
-export const defaultNodeVersion = '24.24.0';
-
 /** Node.js's names of the processors that releases can be built for, by those of `uname -m`. */
 export const cpuNames: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
 
@@ -34,22 +39,75 @@ export interface PlatformOptions extends DownloadOptions {
   readonly architecture?: string | undefined;
   /** The path of an official archive, or a version to download. */
   readonly node?: string | undefined;
+  /** What the host has now. */
+  readonly installed?: { readonly nodeVersion: string } | undefined;
+  /** May be called several times with the same text. */
+  readonly warn: (text: string) => void;
 }
 
-/** The running Node.js if it fits and no other is named, or else an official one. @throws WizardError `engine-missing` */
+/** Where this machine's Node.js can stand in, a network that drops packets must not hold up the command. */
+const optionalResponseMs = 5_000;
+
+/**
+ * The Node.js that is named; or the running one, if it fits and is recent; or else an official one. If that can't be
+ * fetched, an older running one is used with a warning.
+ * @throws WizardError `engine-missing`
+ */
 export async function choosePlatform(options: PlatformOptions): Promise<Platform> {
   const { node, architecture = ownArchitecture() } = options;
-  if (node !== undefined && !isVersion(node)) return platformOfArchive(node, options);
-  const reason = node === undefined ? checkOwnNode(architecture) : '';
-  if (reason === undefined) return ownPlatform();
+  if (node !== undefined) return namedPlatform(node, options);
+  const wanted = wantedNodeVersion(options.installed?.nodeVersion);
+  const reason = checkOwnNode(architecture);
+  if (reason === undefined)
+    return satisfiesNode(process.versions.node, wanted) ? ownPlatform() : officialOrOwnPlatform(wanted, options);
   try {
-    const archive = await downloadNode(node?.replace(/^v/, '') ?? defaultNodeVersion, cpuOf(architecture), options);
-    return await platformOfArchive(archive, options);
+    return await officialPlatform(wanted, options);
   } catch (error) {
-    if (!(error instanceof WizardError) || reason === '') throw error;
+    if (!(error instanceof WizardError)) throw error;
     const what = `this Node.js can't be used for Linux on ${architecture}: ${reason}\n${error.message}`;
     throw new WizardError(error.code, what, { hint: error.hint, cause: error });
   }
+}
+
+export function warnOfOutdatedNode(version: string, { warn }: Pick<PlatformOptions, 'warn'>): void {
+  if (isOutdatedNode(version)) warn(`the release has the outdated Node.js ${version}; use ${defaultNodeVersion}`);
+}
+
+async function namedPlatform(node: string, options: PlatformOptions): Promise<Platform> {
+  const platform = await (isVersion(node)
+    ? officialPlatform(node.replace(/^v/, ''), options)
+    : platformOfArchive(node, options));
+  warnOfOutdatedNode(platform.nodeVersion, options);
+  return platform;
+}
+
+async function officialOrOwnPlatform(wanted: string, options: PlatformOptions): Promise<Platform> {
+  try {
+    return await officialPlatform(wanted, { ...options, firstResponseMs: optionalResponseMs });
+  } catch (error) {
+    if (!(error instanceof UnavailableError)) throw error;
+    const what = `continuing without Node.js ${wanted}, and this machine's ${process.versions.node} may lack security fixes`;
+    options.warn(`${what}: ${error.message}; ${error.hint}`);
+    return ownPlatform();
+  }
+}
+
+/** By operation. Each tries a download only once, so that it waits once, and installs the release that it has previewed. */
+const attempts = new WeakMap<AbortSignal, Map<string, Promise<Platform>>>();
+
+function officialPlatform(version: string, options: PlatformOptions): Promise<Platform> {
+  const cpu = cpuOf(options.architecture ?? ownArchitecture());
+  const key = `${version} ${cpu} ${options.firstResponseMs}`;
+  const known = attempts.get(options.signal) ?? new Map<string, Promise<Platform>>();
+  const platform =
+    known.get(key) ?? downloadNode(version, cpu, options).then((path) => platformOfArchive(path, options));
+  attempts.set(options.signal, known.set(key, platform));
+  // The wizard offers to repeat a step that has failed.
+  platform.catch((error: unknown) => {
+    const isTolerated = options.firstResponseMs !== undefined && error instanceof UnavailableError;
+    if (!isTolerated) known.delete(key);
+  });
+  return platform;
 }
 
 function cpuOf(architecture: string): string {
@@ -93,6 +151,8 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
 /** Modules for Node-API work with every version of Node.js. */
 const isPortable = (path: string): boolean => path.endsWith('.node') && !/musl|abi\d/.test(basename(path));
 
+const isShipped = ({ path }: TarEntry): boolean => isPortable(path) || !isDevelopmentFile(path);
+
 /** Replaces a package of native code for this machine with the one for the target platform. */
 async function packageFiles(
   { folder, destination }: Package,
@@ -111,10 +171,15 @@ async function packageFiles(
   // Packages that napi-rs has built also name the C library.
   const suffix = `-linux-${cpu}${manifest.name.startsWith('@node-rs/') ? '-gnu' : ''}`;
   const forHosts = (name: string): string => name.replace(/-(linux|darwin|win32)-[^/]+$/, suffix);
+  const own = forHosts(manifest.name) === manifest.name ? listFileEntries(folder) : [];
+  // This needs no npm, which an installation from the Debian package lacks.
+  if (own.some(({ path }) => isPortable(path))) {
+    const files = own
+      .filter(isShipped)
+      .map(({ source = '', ...entry }) => ({ ...entry, content: readFileSync(source) }));
+    return prefixEntryPaths(destination, files);
+  }
   const entries = await readArchive(await downloadPackage(forHosts(manifest.name), manifest.version, options));
   const files = entries.map((entry) => ({ ...entry, path: entry.path.replace(/^[^/]+\//, ''), mode: 0o644 }));
-  return prefixEntryPaths(
-    forHosts(destination),
-    files.filter(({ path }) => isPortable(path) || !isDevelopmentFile(path)),
-  );
+  return prefixEntryPaths(forHosts(destination), files.filter(isShipped));
 }

@@ -9,11 +9,18 @@ export interface ReleaseName {
   readonly version: string;
 }
 
+/** A release of Quorate that a host has. */
+export interface InstalledRelease extends ReleaseName {
+  readonly nodeVersion: string;
+}
+
 export interface Release extends ReleaseName {
+  /** Absent for etcd, and for an image that was built elsewhere. */
+  readonly nodeVersion?: string;
   /** As `uname -m` prints it. Absent for an image that the kubelet pulls. */
   readonly architecture?: string;
   readonly requirements?: LibraryRequirements;
-  /** A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls. */
+  /** A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls, and for a release that the host keeps. */
   readonly archive?: () => Promise<Archive>;
 }
 
@@ -32,6 +39,7 @@ export interface ReleaseRequest extends ReleaseOptions {
   readonly architecture: string | undefined;
   /** Set for a host without the engine and without data: the versions of the other members. */
   readonly peerVersions?: readonly string[] | undefined;
+  readonly installed?: InstalledRelease | undefined;
   /** Whether members were deployed without a record of their version. */
   readonly hasUnrecordedVersion?: boolean;
   /** Whether its Node.js has to support ML-DSA. */
@@ -40,6 +48,7 @@ export interface ReleaseRequest extends ReleaseOptions {
   readonly service: string;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
+  readonly warn: (text: string) => void;
   readonly progress: (text: string) => void;
 }
 

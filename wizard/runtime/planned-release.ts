@@ -5,6 +5,7 @@ import { etcdImage } from '../engine/etcd-versions.js';
 import { usageError } from '../errors/usage.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { type Plan, plannedEtcdVersion } from '../plan/plan.js';
+import type { Session } from '../workspace/session.js';
 
 /** @param repository of an image that Quorate builds */
 export function podImage(plan: Plan, repository: string): string {
@@ -23,3 +24,14 @@ export async function hostRelease(plan: Plan, request: ReleaseRequest): Promise<
     `set it to ${release.version} in the plan, or omit --etcd`,
   );
 }
+
+/** The part of a request for a release that every route takes from its session. */
+export const releaseCallbacks = ({
+  signal,
+  report,
+}: Pick<Session, 'signal' | 'report'>): Pick<ReleaseRequest, 'signal' | 'say' | 'warn' | 'progress'> => ({
+  signal,
+  say: report.say,
+  warn: (text) => report.warnOnce(text),
+  progress: report.progress,
+});

@@ -178,7 +178,7 @@ const varsPage: HttpRoute = (state) => {
 const version: HttpRoute = ({ version }) => ({
   status: 200,
   type: 'application/json',
-  body: JSON.stringify({ ...etcdVersions, quorate: version }),
+  body: JSON.stringify({ ...etcdVersions, quorate: version, node: process.versions.node }),
 });
 
 /** A page of JSON for users with the role root, identified by their certificate. */

@@ -18,6 +18,7 @@ judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built 
   const archive = join(folder, 'quorate.tar.gz');
   await executeOnline([process.execPath, main, 'program', archive, '--arch', 'arm64'], folder, {
     XDG_CACHE_HOME: folder,
+    NODEJS_ORG_MIRROR: process.env.NODEJS_ORG_MIRROR?.replace(/^offline:$/, ''),
   });
   execFileSync('tar', ['-xzf', archive, '-C', folder]);
 

@@ -37,6 +37,8 @@ const reportSchema = z.object({
   signIn: z.string(),
   /** Whether it can move kits to another key type. Missing up to release 0.4.0. */
   movesKeys: z.boolean().optional(),
+  /** The version of its Node.js. Missing up to release 0.5.0. */
+  node: z.string().optional(),
 });
 
 export type ExchangeRequest = z.infer<typeof offerSchema>;

@@ -18,7 +18,7 @@ import {
   obsoleteRecords,
   renewableUntil,
 } from './devices.js';
-import { exchangeRecords, historyDigest, signInDigest } from './exchange.js';
+import { type ExchangeResponse, exchangeRecords, historyDigest, signInDigest } from './exchange.js';
 import { withExistingPortal } from './existing-portal.js';
 import { readRemovals, releasedRemovals } from './held-names.js';
 import { exchangeEvents, storeEvents } from './history.js';
@@ -149,20 +149,20 @@ export async function isPortalRunning(plan: Plan, { dir, signal }: Pick<Session,
     const own = await readTextIfPresent(join(dir, portalFolder(member), portalFiles.certificate));
     if (own?.includes(served.toString())) return true;
   }
-  const offer = {
-    revocations: noRevocations,
-    events: [],
-    historyDigest: historyDigest(await openHistoryFile(dir).read()),
-  };
-  return (await exchangeRecords(await sealOf(plan, dir), plan.portal, offer)) !== undefined;
+  return (await askPortal(plan, dir)) !== undefined;
+}
+
+/** The portal's report, for an offer that changes nothing. Undefined if it does not respond. */
+export async function askPortal(plan: Plan, dir: string): Promise<ExchangeResponse | undefined> {
+  if (plan.portal === undefined || !(await hasPortal(plan, dir))) return undefined;
+  const digest = historyDigest(await openHistoryFile(dir).read());
+  const offer = { revocations: noRevocations, events: [], historyDigest: digest };
+  return exchangeRecords(await sealOf(plan, dir), plan.portal, offer);
 }
 
 /** Whether the portal runs with a release that can't replace the keys of kits. False if it does not respond. */
 export async function isPortalWithoutKeyMoves(plan: Plan, dir: string): Promise<boolean> {
-  if (plan.portal === undefined || !(await hasPortal(plan, dir))) return false;
-  const digest = historyDigest(await openHistoryFile(dir).read());
-  const offer = { revocations: noRevocations, events: [], historyDigest: digest };
-  const report = await exchangeRecords(await sealOf(plan, dir), plan.portal, offer);
+  const report = await askPortal(plan, dir);
   return report !== undefined && report.movesKeys !== true;
 }
 

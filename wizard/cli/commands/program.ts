@@ -5,6 +5,7 @@ import { buildReleaseArchive, switchReleaseCommand, writeReleaseFile } from '../
 import type { Platform } from '../../packaging/contents.js';
 import { buildDebianPackage } from '../../packaging/debian.js';
 import { buildContainerImage, chooseImagePlatform } from '../../packaging/image.js';
+import { withTokenSupport } from '../../packaging/own-platform.js';
 import { choosePlatform, cpuNames } from '../../packaging/platform.js';
 import { formatMegabytes } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
@@ -54,12 +55,14 @@ export async function packReleaseCommand(
   const path = resolve(file);
   const { ending, make, install } = formOf(path);
   const choose = ending === '.image.tar' ? chooseImagePlatform : choosePlatform;
-  const platform = await choose({
+  const chosen = await choose({
     architecture: typeof arch === 'string' ? parseArchitecture(arch) : undefined,
     node: wanted,
     signal,
     progress: terminal.progress,
+    warn: (text) => terminal.warnOnce(text),
   });
+  const platform = wanted === undefined ? withTokenSupport(chosen) : chosen;
   const written = await writeReleaseFile(path, platform, make);
   const node = platform.nodeVersion;
   if (json === true) return terminal.json({ file: path, node, ...written });

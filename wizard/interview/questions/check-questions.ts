@@ -5,7 +5,7 @@ import { type Answers, assumed, type Choice, createTextQuestion, type Question }
 import { defaultEtcdVersion } from '../../engine/etcd-versions.js';
 import type { WizardError } from '../../errors/errors.js';
 import { isVersion } from '../../packaging/downloads.js';
-import { defaultNodeVersion } from '../../packaging/platform.js';
+import { defaultNodeVersion } from '../../packaging/node-versions.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { hasAnswer } from './answer-edits.js';
 import {

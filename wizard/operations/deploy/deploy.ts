@@ -18,6 +18,7 @@ import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
 import { findDropIns } from '../../runtime/hosts/tree.js';
+import { releaseCallbacks } from '../../runtime/planned-release.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { forgetRun } from '../../workspace/has-run.js';
@@ -139,15 +140,15 @@ export async function writeInstallers(
   folder: string,
   options: ReleaseOptions,
 ): Promise<readonly string[]> {
-  const { plan, dir, runtime, signal, report } = workspace;
+  const { plan, dir, runtime } = workspace;
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
   const layout = runtime.layout.hostLayout();
-  await ensureFolder(folder);
-  const request = { ...options, architecture: undefined, signal, say: report.say, progress: report.progress };
+  const request = { ...options, architecture: undefined, ...releaseCallbacks(workspace) };
   const release = await layout.release(request);
   const toolsRelease = await layout.toolsRelease?.(request);
+  await ensureFolder(folder);
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];
   for (const member of members) {

@@ -3,7 +3,7 @@ import { type InventoryEntry, toEntry } from '../../certificates/due.js';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
 import { readUpkeepReports } from '../../client/upkeep-reports.js';
-import { quorateVersions } from '../../client/versions.js';
+import { type MemberVersions, quorateVersions } from '../../client/versions.js';
 import { engineFor } from '../../engine/engines.js';
 import { clientUrl, hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { type HostUpkeepSettings, hostUpkeepSettings } from '../../runtime/host-upkeep.js';
@@ -36,7 +36,11 @@ async function hasPlannedAuth(
 }
 
 /** Asks twice: otherwise a member that was slow once would be shown with the version of its API. */
-async function readVersions(plan: Plan, dir: string, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+async function readVersions(
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, MemberVersions>> {
   if (!engineFor(plan).reportsQuorateVersion) return new Map();
   const first = await quorateVersions(plan, dir, signal);
   const late = plan.members.filter(({ name }) => !first.has(name));
@@ -84,10 +88,11 @@ export async function collectClusterStatus(
     const entries = await inventory;
     const members = (await withFaults(workspace, compared)).map((member) => {
       const release = releases?.get(member.name);
-      const quorateVersion = versions.get(member.name);
+      const { quorate: quorateVersion, node: nodeVersion } = versions.get(member.name) ?? {};
       return {
         ...member,
         ...(quorateVersion !== undefined && { quorateVersion }),
+        ...(nodeVersion !== undefined && { nodeVersion }),
         ...(release !== undefined && { release }),
       };
     });

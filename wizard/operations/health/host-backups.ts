@@ -45,7 +45,9 @@ export function describeHostUpkeep(
     ? uploadedAt && new Date(uploadedAt).toISOString()
     : backups.find(({ outcome }) => outcome === 'confirmed')?.savedAt;
   const failures = current.flatMap(({ report: { member, errors } }) => errors.map((error) => ({ member, error })));
+  const nodeVersions = current.flatMap(({ report: { member, node } }) => (node === undefined ? [] : [[member, node]]));
   return {
+    ...(nodeVersions.length > 0 && { nodeVersions: Object.fromEntries(nodeVersions) }),
     ...(lastBackup && { lastBackup }),
     isUploaded,
     backups,

@@ -17,6 +17,7 @@ import { editProblems, withEditHints } from './edits.js';
 import { fileProblems } from './files.js';
 import { type Health, ifReadable } from './health.js';
 import { hostProblems, memberProblems } from './members.js';
+import { nodeVersionProblems } from './node-versions.js';
 import { requestFindings } from './requests.js';
 import { revocationProblems } from './revocations.js';
 import { serviceFindings } from './services.js';
@@ -39,6 +40,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...rotationFindings(rotation.stage, rotation.replacesKeys),
     ...upkeepProblems(health, now),
     ...serviceFindings(health, health.services, health.lastBackup),
+    ...nodeVersionProblems(health),
   ];
   const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir, now);
   const causes = withClockProblem(all, health, now);

@@ -29,6 +29,8 @@ export interface MemberReport {
   readonly version?: string;
   /** Set for members of the included store, whose `version` is the etcd API version. */
   readonly quorateVersion?: string;
+  /** The Node.js that such a member reports. */
+  readonly nodeVersion?: string;
   /** The version that `quorate deploy` last saw on its host. */
   readonly release?: string;
   readonly term?: number;
@@ -90,6 +92,8 @@ export interface StatusReport {
     /** The newest backup of each host, the latest first. */
     readonly backups: readonly HostBackupReport[];
     readonly failures: readonly { readonly member: string; readonly error: string }[];
+    /** By member: the Node.js of the last run on its host. Absent if no host has reported one. */
+    readonly nodeVersions?: Readonly<Record<string, string>>;
     /** The failures as text. */
     readonly errors: readonly string[];
   };

@@ -1,7 +1,7 @@
 // What has to run besides the members: certificate renewal, and the portal.
 
 import { PkiError } from '#pki';
-import { isPortalRunning } from '../../access/records/synchronize.js';
+import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.js';
 import { WizardError } from '../../errors/errors.js';
 import { command, type Hint } from '../../errors/hints.js';
@@ -27,7 +27,12 @@ export interface ServiceStatus {
     readonly firstExpiry?: string | undefined;
   };
   /** Absent without a portal in the plan. */
-  readonly portal?: { readonly running: boolean; readonly remedy?: string };
+  readonly portal?: {
+    readonly running: boolean;
+    readonly remedy?: string;
+    /** Only beside etcd, where it does not run from the member's release. */
+    readonly nodeVersion?: string;
+  };
 }
 
 export function startPortalHint(plan: Plan, dir: string): Hint {
@@ -75,9 +80,14 @@ export async function observeServices(
     plan.portal && isPortalRunning(plan, { dir, signal }).catch(unlessUnreadable),
   ]);
   const remedy = running === false ? await portalPlacementAdvice(plan) : undefined;
+  const hasOwnRelease = plan.cluster.engine === 'etcd' && plan.portal?.member !== undefined;
+  const report = running && hasOwnRelease ? await askPortal(plan, dir).catch(unlessUnreadable) : undefined;
+  const nodeVersion = report?.node;
   return {
     ...(renewal && { renewal }),
-    ...(running !== undefined && { portal: { running, ...(remedy && { remedy }) } }),
+    ...(running !== undefined && {
+      portal: { running, ...(remedy && { remedy }), ...(nodeVersion && { nodeVersion }) },
+    }),
   };
 }
 

@@ -138,6 +138,7 @@ async function exchange({ portal, bytes }: PortalRequest): Promise<PortalRespons
     history: historyDigest(history.events) === offer.historyDigest ? undefined : history.events,
     signIn: signInDigest(files.settings),
     movesKeys: true,
+    node: process.versions.node,
   };
   return { type: 'application/octet-stream', body: encryptExchangeResponse(files.seal, offer, report) };
 }

@@ -119,11 +119,11 @@ export class HostDriver implements RolloutDriver {
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
       .map(({ member }) => member.name);
     const [checks, ofNetwork] = await Promise.all([
-      mapConcurrent(targets, async ({ host, member, facts, release, state, hasRestoredData }) => {
+      mapConcurrent(targets, async ({ host, member, facts, release, toolsRelease: tools, state, hasRestoredData }) => {
         const probe = await probeHost(host);
         this.#probes.set(member.name, probe);
         const restored = hasRestoredData ? await inspectRestoredData(plan, dir, member) : undefined;
-        return { plan, layout, member, facts, probe, release, restored, isAdopted: state.isForeign, versions };
+        return { plan, layout, member, facts, probe, release, tools, restored, isAdopted: state.isForeign, versions };
       }),
       checkNetwork(this.#targets, arriving),
     ]);

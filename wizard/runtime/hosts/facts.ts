@@ -1,6 +1,6 @@
 // Reads what templates/host/facts.sh reports.
 
-import type { ReleaseName } from '../../packaging/release.js';
+import type { InstalledRelease, ReleaseName } from '../../packaging/release.js';
 import { type ChangeScope, changeScopes, type HostObstacle, hostObstacleKinds } from '../driver.js';
 import { imageVersion } from '../host-layout.js';
 import { readFactLines } from '../ssh/fact-lines.js';
@@ -61,6 +61,9 @@ export interface HostFacts {
   readonly release: ReleaseName | undefined;
   /** The id of the release for the portal and for upkeep. */
   readonly toolsRelease: string | undefined;
+  /** `release` and `toolsRelease`, if they were deployed with a Node.js whose version is known. */
+  readonly installedRelease: InstalledRelease | undefined;
+  readonly installedTools: InstalledRelease | undefined;
   /** The ids of all releases that are there. */
   readonly storedReleases: readonly string[];
   readonly foreign: ForeignEtcd | undefined;
@@ -87,6 +90,12 @@ function parseObstacle(kind: HostObstacle['kind'], line: string): HostObstacle {
   return { kind, unit, subject };
 }
 
+/** @param id `/opt/NAME/VERSION-HASH`, or `IMAGE:VERSION@HASH` */
+function parseInstalledRelease(id = '', nodeVersion = ''): InstalledRelease | undefined {
+  const [, version] = /[/:]([^/:]+)[-@][0-9a-f]{8}$/.exec(id) ?? [];
+  return version !== undefined && /^\d+\.\d+\.\d+$/.test(nodeVersion) ? { id, version, nodeVersion } : undefined;
+}
+
 export function parseHostFacts(text: string): HostFacts {
   const { all, one, number } = readFactLines(text);
   const urls = new Map(all('runs-at').map((line) => splitAt(' ', line)));
@@ -94,6 +103,13 @@ export function parseHostFacts(text: string): HostFacts {
   const peer = urls.get('PEER');
   const program = one('program');
   const foreign = one('foreign');
+  const release =
+    program === undefined
+      ? undefined
+      : {
+          id: /^\/opt\/[^/]+\/[^/]+/.exec(program)?.[0] ?? program,
+          version: one('version') ?? imageVersion(program),
+        };
   return {
     report: text,
     installation: parseInstallation(text),
@@ -120,13 +136,9 @@ export function parseHostFacts(text: string): HostFacts {
         .map((line) => splitAt(' ', line))
         .map(([path, content]) => [path, Buffer.from(content, 'base64').toString()]),
     ),
-    release:
-      program === undefined
-        ? undefined
-        : {
-            id: /^\/opt\/[^/]+\/[^/]+/.exec(program)?.[0] ?? program,
-            version: one('version') ?? imageVersion(program),
-          },
+    release,
+    installedRelease: parseInstalledRelease(release?.id, one('node')),
+    installedTools: parseInstalledRelease(one('tools-release'), one('tools-node')),
     toolsRelease: one('tools-release'),
     storedReleases: all('stored'),
     foreign:

@@ -19,6 +19,7 @@ export interface HostCheckInput {
   readonly probe: HostProbe;
   /** Undefined if the host keeps the release that it has. */
   readonly release: Release | undefined;
+  readonly tools?: Release | undefined;
   /** Whether it is an adopted member that has not been taken over yet. */
   readonly isAdopted: boolean;
   /** The versions that the cluster's members report. */

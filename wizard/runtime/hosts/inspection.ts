@@ -11,6 +11,7 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { replacingDataMarker, restoredFolder } from '../../workspace/layout.js';
 import type { FileChange, HostState, RolloutRequest } from '../driver.js';
+import { releaseCallbacks } from '../planned-release.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
 import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.js';
@@ -44,9 +45,12 @@ export interface Inspection {
  * @param peers the hosts whose version an empty host gets; DIR has recorded the versions of the others
  */
 export function createReleaseResolver(context: HostContext, peers: readonly HostFacts[], options: ReleaseOptions = {}) {
-  const { dir, layout, signal, report } = context;
+  const { dir, layout } = context;
   const built = new Map<string, Promise<Release | undefined>>();
-  const build = async (architecture: string, isEmpty: boolean): Promise<Release | undefined> => {
+  const build = async (
+    { architecture, installedRelease }: HostFacts,
+    isEmpty: boolean,
+  ): Promise<Release | undefined> => {
     const versions = [
       ...peers.flatMap(({ release }) => release?.version || []),
       ...(await deployedReleases(dir)).values(),
@@ -56,22 +60,22 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
       architecture,
       peerVersions: isEmpty ? versions : undefined,
       hasUnrecordedVersion: await hasUnrecordedRelease(dir),
-      signal,
-      say: report.say,
-      progress: report.progress,
+      installed: installedRelease,
+      ...releaseCallbacks(context),
     });
   };
-  const releaseFor = (architecture: string, isEmpty: boolean): Promise<Release | undefined> => {
-    const key = `${architecture} ${isEmpty}`;
-    const release = built.get(key) ?? build(architecture, isEmpty);
+  const releaseFor = (facts: HostFacts, isEmpty: boolean): Promise<Release | undefined> => {
+    const key = `${facts.architecture} ${isEmpty} ${facts.installedRelease?.id}`;
+    const release = built.get(key) ?? build(facts, isEmpty);
     built.set(key, release);
     return release;
   };
-  return async ({ architecture, release, foreign, data }: HostFacts): Promise<Release | undefined> => {
+  return async (facts: HostFacts): Promise<Release | undefined> => {
+    const { release, foreign, data } = facts;
     const hasPlannedEtcd = release !== undefined && release.version === plannedEtcdVersion(context.plan);
     if (hasPlannedEtcd && options.etcd === undefined && foreign === undefined) return undefined;
     const isEmpty = release === undefined && foreign === undefined && data.length === 0;
-    return (await releaseFor(architecture, false)) ?? releaseFor(architecture, isEmpty);
+    return (await releaseFor(facts, false)) ?? releaseFor(facts, isEmpty);
   };
 }
 
@@ -164,10 +168,12 @@ const needsTools = ({ layout }: HostContext, files: FileContents): boolean =>
 
 /** The release of Quorate for the portal and upkeep; undefined if the host already has it. */
 async function otherToolsRelease({ context, request }: Goal, facts: HostFacts): Promise<Release | undefined> {
-  const { layout, signal, report } = context;
-  const { say, progress } = report;
-  const { architecture } = facts;
-  const wanted = await layout.toolsRelease?.({ ...request.release, architecture, signal, say, progress });
+  const wanted = await context.layout.toolsRelease?.({
+    ...request.release,
+    ...releaseCallbacks(context),
+    architecture: facts.architecture,
+    installed: facts.installedTools,
+  });
   return wanted?.id === facts.toolsRelease ? undefined : wanted;
 }
 

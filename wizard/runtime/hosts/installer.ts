@@ -75,7 +75,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
     record: await renderHostRecord(member, options),
-    requirements: renderRequirements(hostRequirements({ plan, layout, member, release })),
+    requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools })),
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),

@@ -1,6 +1,7 @@
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible } from '../../util/format.js';
+import { releaseCallbacks } from '../planned-release.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { Host, type HostContext } from './host.js';
 import { checkHost } from './host-checks.js';
@@ -40,13 +41,7 @@ export async function preflightNewCluster(context: HostContext, options: Release
     return checkHost(check).map((finding) => ({ ...finding, member: label(host) }));
   });
   for (const architecture of new Set(inspected.map(({ facts }) => facts.architecture)))
-    await layout.toolsRelease?.({
-      ...options,
-      architecture,
-      signal,
-      say: context.report.say,
-      progress: context.report.progress,
-    });
+    await layout.toolsRelease?.({ ...options, ...releaseCallbacks(context), architecture });
   throwFindings([
     ...findings.flat(),
     ...(await checkNetwork(

@@ -77,7 +77,13 @@ test('/version returns the etcd version of the API and our own version', async (
   const { url } = await startFront(t);
   const [status, body] = await ask(`${url}/version`);
   t.is(status, 200);
-  t.deepEqual(JSON.parse(body), { etcdserver: '3.6.0', etcdcluster: '3.6.0', storage: '3.6.0', quorate: '0.0.0-test' });
+  t.deepEqual(JSON.parse(body), {
+    etcdserver: '3.6.0',
+    etcdcluster: '3.6.0',
+    storage: '3.6.0',
+    quorate: '0.0.0-test',
+    node: process.versions.node,
+  });
 });
 
 /** Paths and methods whose answers are the same text in every etcd. */

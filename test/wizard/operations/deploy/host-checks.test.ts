@@ -70,6 +70,7 @@ function judgeHost(lines: string, setup: Setup = {}): Verdict {
   const release: Release = {
     id: '/opt/quorate/new',
     version,
+    nodeVersion: '24.9.0',
     architecture: 'x86_64',
     requirements: { libraries, glibcMinor: 28 },
     archive: () => Promise.reject(new Error('preflight does not read the archive')),
@@ -326,4 +327,11 @@ test('an installer needs a majority of the voters besides its member, even if on
     [0, 0, 2, 3, 4, 5],
   );
   t.is(needed(5, 'm1'), 3);
+});
+
+test('a release with an older Node.js than the host has gets a warning', (t) => {
+  const warnings = ['24.8.0', '24.9.0', '24.10.0'].flatMap((version) => judgeHost(`node ${version}\n`).warnings);
+  t.deepEqual(warnings, [
+    'its Node.js 24.10.0 is replaced with the older 24.9.0; to keep it, deploy with --node 24.10.0',
+  ]);
 });

@@ -3,6 +3,7 @@ import { suggestTasks } from '../../../../wizard/interview/questions/unfinished.
 import type { ClusterHealth, Health } from '../../../../wizard/operations/health/health.js';
 import { findProblems } from '../../../../wizard/operations/health/problems.js';
 import type { MemberReport } from '../../../../wizard/operations/health/report.js';
+import { defaultNodeVersion } from '../../../../wizard/packaging/node-versions.js';
 import { samplePlan } from '../../../support/plans.js';
 
 // States of clusters on servers, which problem-cases.ts can't cause.
@@ -104,4 +105,26 @@ for (const [title, [state, codes, tasks]] of Object.entries(states))
       suggestTasks(problems, health.rotation.stage).map(({ label }) => label),
       tasks,
     );
+  });
+
+const runtimes = [
+  ['systemd', true, '24.3.0', /^node-outdated quorate deploy$/],
+  ['systemd', true, '25.9.0', /^node-outdated/],
+  ['systemd', true, defaultNodeVersion, /^$/],
+  ['systemd', true, '24.100.0', /^$/],
+  ['systemd', true, undefined, /^node-unknown quorate deploy$/],
+  ['systemd', false, '24.3.0', /^node-outdated quorate deploy --script .*one host at a time$/],
+  ['static-pod', true, '24.3.0', /^node-outdated quorate deploy$/],
+  ['statefulset', false, '24.3.0', /^node-outdated .*quorate program .*cluster\.image.*kubectl.* apply/],
+  ['local', false, '24.3.0', /^$/],
+] as const;
+
+for (const [run, isDeployed, nodeVersion, expected] of runtimes)
+  test(`the advice on a member's Node.js ${nodeVersion}: ${run}${isDeployed ? ', over SSH' : ''}`, (t) => {
+    const plan = { ...settled.plan, cluster: { name: 'demo', engine: 'included', run } } as const;
+    const cluster = clusterWith({ quorateVersion: '0.5.0', ...(nodeVersion && { nodeVersion }) });
+    const problems = findProblems({ ...settled, plan, cluster, isDeployed }, new Date());
+    const found = problems.filter(({ code }) => code.startsWith('node-'));
+    t.regex(found.map(({ code, hint }) => `${code} ${hint}`).join(), expected);
+    t.true(found.every(({ severity, advisory }) => severity === 'info' || advisory));
   });

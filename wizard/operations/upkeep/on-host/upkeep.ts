@@ -201,6 +201,7 @@ async function publishReport(
     memberId: formatHexId(status.header.memberId),
     ...(time !== undefined && { backupAt: new Date(time).toISOString() }),
     ...(newest !== undefined && { newestAt: new Date(newest).toISOString() }),
+    node: process.versions.node,
     errors: [...errors],
   };
   // Write only changes, so that an idle store stays idle. A full store rejects writes.

@@ -1,0 +1,78 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { defaultNodeVersion } from '../../wizard/packaging/node-versions.js';
+import { temporaryFolder } from '../support/folders.js';
+import '../support/restore-environment.js';
+import { oldNodeVersion, versionImitation, writeNodeMirror } from '../wizard/packaging/node-mirror.js';
+import { adminIn, programOf } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { copyInstaller, stateOf } from './site.js';
+import { serveOnNetwork } from './workstation.js';
+
+interface Finding {
+  readonly code: string;
+  readonly where: string;
+  readonly next: string;
+}
+
+for (const engine of ['included', 'etcd'] as const) {
+  onServers.serial(`the command that status prints replaces an outdated Node.js: ${engine}`, async (t) => {
+    const network = await bootServers(t, 1);
+    const [host] = network.servers;
+    const mirror = temporaryFolder(t);
+    writeNodeMirror(mirror, defaultNodeVersion);
+    await serveOnNetwork(t, network, 'python3', '-u', '-m', 'http.server', '--directory', mirror, '80');
+    const useMirror = (path: string): void => {
+      process.env.NODEJS_ORG_MIRROR = `http://10.78.0.1${path}`;
+      process.env.XDG_CACHE_HOME = temporaryFolder(t);
+    };
+    for (const folder of [mirror, join(host.disk, 'opt')])
+      await writeFile(join(folder, 'version.cjs'), versionImitation);
+    await host.run('systemctl set-environment NODE_OPTIONS=--require=/opt/version.cjs');
+    process.env.NODE_OPTIONS = `--require=${mirror}/version.cjs`;
+    const admin = await adminIn(t, network);
+    const plan = `version: 1
+cluster: { name: demo, engine: ${engine}, run: systemd, ssh: { config: ${network.sshConfig} } }
+members: [{ name: m1, host: ${host.address} }]
+portal: { host: ${host.address}, member: m1 }
+upkeep: { onHosts: true }
+`;
+    await writeFile(join(admin.dir, 'quorate.yaml'), plan);
+    const findOutdated = async (): Promise<readonly Finding[]> => {
+      await host.run('systemctl start quorate-upkeep');
+      const { findings } = JSON.parse((await admin.quorate('status', '--json')).stdout);
+      return findings.filter(({ code }: Finding) => code.startsWith('node-'));
+    };
+
+    useMirror('/empty');
+    const first = await admin.done('deploy', '--yes', ...programOf(engine));
+    t.is(first.match(/warning: continuing without Node\.js/g)?.length, 1, first);
+    const found = await findOutdated();
+    t.deepEqual(
+      found.map(({ where }) => where),
+      engine === 'etcd' ? ['m1', 'the portal'] : ['m1'],
+    );
+    t.regex(
+      (await admin.quorate('doctor')).stdout,
+      new RegExp(`^warning m1: .* outdated Node.js ${oldNodeVersion}`, 'm'),
+    );
+
+    useMirror('');
+    const [, ...words] = found[0]?.next.split(' ') ?? [];
+    await admin.done(...words, '--yes');
+    t.deepEqual(await findOutdated(), []);
+    for (const unit of engine === 'etcd' ? ['quorate-portal'] : ['quorate', 'quorate-portal']) {
+      const end = await host.run(`tail -c 32 /proc/$(systemctl show --value -p MainPID ${unit})/exe`);
+      t.true(end.endsWith(`imitates ${defaultNodeVersion}`), unit);
+    }
+
+    // Another administrator, who can't download it.
+    useMirror('/empty');
+    const before = await stateOf(host);
+    t.regex(await admin.done('deploy', '--yes'), /keep their release/);
+    t.is(await stateOf(host), before);
+    t.deepEqual(await findOutdated(), []);
+    await copyInstaller(admin, host, 'install.sh');
+    t.regex(await host.run('sh install.sh 2>&1'), /warning: its Node\.js \S+ is replaced with the older/);
+  });
+}

@@ -1,0 +1,39 @@
+// Finds an outdated Node.js in what runs on servers, whose own updates don't reach it. Pure.
+
+import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
+import { command, type Hint } from '../../errors/hints.js';
+import { defaultNodeVersion, isOutdatedNode } from '../../packaging/node-versions.js';
+import { isFilesOnly } from '../../plan/plan.js';
+import { installerHint } from '../../runtime/installer-hints.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { type Health, ifReadable } from './health.js';
+
+/** Undefined where members don't run from a release. */
+function replacementHint({ plan, dir, isDeployed }: Health): Hint | undefined {
+  const { run, image } = plan.cluster;
+  if (run === 'local' || run === 'external') return undefined;
+  const { texts } = runtimeFor(plan);
+  if (run === 'statefulset' || (run === 'static-pod' && image !== undefined))
+    return `build an image with quorate program quorate.image.tar, push it under a new tag, and set cluster.image to that; then ${command('apply')}, and ${texts.deliver(dir)}`;
+  return isDeployed && !isFilesOnly(plan) ? [{ command: ['deploy'] }] : installerHint(dir);
+}
+
+export function nodeVersionProblems(health: Health): DoctorFinding[] {
+  const hint = replacementHint(health);
+  if (hint === undefined) return [];
+  const outdated = (where: string, verb: string, version: string | undefined): DoctorFinding[] => {
+    if (version === undefined || !isOutdatedNode(version)) return [];
+    const what = `${verb} on the outdated Node.js ${version}; this Quorate installs ${defaultNodeVersion}`;
+    return [doctorAdvisoryFinding('node-outdated', where, what, hint)];
+  };
+  const { members = [], hostUpkeep } = ifReadable(health.cluster)?.report ?? {};
+  const ofMembers = members.flatMap(({ name, quorateVersion, nodeVersion }) => {
+    // With the included store, upkeep runs from the member's release.
+    if (health.plan.cluster.engine === 'etcd')
+      return outdated(name, 'its hourly upkeep last ran', hostUpkeep?.nodeVersions?.[name]);
+    if (quorateVersion === undefined || nodeVersion !== undefined) return outdated(name, 'it runs', nodeVersion);
+    const what = `its Quorate ${quorateVersion} does not report its version of Node.js`;
+    return [doctorInfoFinding('node-unknown', name, what, hint)];
+  });
+  return [...ofMembers, ...outdated('the portal', 'it runs', health.services.portal?.nodeVersion)];
+}
