@@ -50,6 +50,8 @@ export class Backend {
   #durableIndex: Index;
   #inTransaction = false;
   #writes = 0;
+  /** Cached until the next write or commit, since each turn of the driver asks several times. */
+  #pendingBytes: number | undefined;
   #size = 0;
   #fatalError: unknown;
   #committing: Promise<void> | undefined;
@@ -114,8 +116,10 @@ export class Backend {
 
   /** Memory used by changes that are not in LMDB yet; the caller commits before it grows too large. */
   get pendingBytes(): number {
+    if (this.#pendingBytes !== undefined) return this.#pendingBytes;
     let bytes = 0;
     for (const table of this.#tables.values()) bytes += table.bytes;
+    this.#pendingBytes = bytes;
     return bytes;
   }
 
@@ -282,6 +286,7 @@ export class Backend {
       for (const table of dirty) table.restore();
       throw await diagnoseStoreError(error, this.path);
     } finally {
+      this.#pendingBytes = undefined;
       before.done();
     }
   }
@@ -340,6 +345,7 @@ export class Backend {
       beforeWrite: () => {
         assert(this.#inTransaction, 'a write outside of a transaction');
         this.#writes++;
+        this.#pendingBytes = undefined;
       },
     });
     this.#tables.set(name, table);
