@@ -145,7 +145,7 @@ const catalogue = {
   bootstrap: defineCommand({
     summary: 'enable auth on a running cluster, with the users and roles of the plan, and verify it',
     options: {
-      '-y, --yes': 'enable auth without asking, even if clients would be locked out',
+      '-y, --yes': 'enable auth without asking; a client that would be locked out may also need --lock-out',
       '--lock-out <names...>': 'on an adopted cluster: give these clients no user, also where --yes alone is refused',
       '--clients <paths...>':
         'on an adopted cluster: certificates of its clients, or folders with them, to check who would be locked out',

@@ -174,7 +174,7 @@ export class StartupWaiter {
     for (const [name, obstacle] of this.#waiting) {
       const pid = await readMemberPid(dir, name);
       const restart = pid === undefined ? '' : `kill -KILL ${pid}; `;
-      const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}`;
+      const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}. If it has missed many writes, give it more time before you restart it`;
       this.#faults.set(name, { name, why, next: `${restart}${upCommandLine()}` });
     }
     this.#waiting = new Map();
