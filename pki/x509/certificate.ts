@@ -3,7 +3,7 @@
 
 import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { ecKeyOfCertificate, ecKeyOfPrivatePem } from './ec-encoding.js';
+import { type EcPublicKey, ecKeyOfCertificate, ecKeyOfPrivatePem } from './ec-encoding.js';
 import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.js';
 import { checkName, type NameKind, type SubjectName } from './names.js';
 import type { ExtendedUsage } from './profiles.js';
@@ -43,11 +43,14 @@ const kindsByLabel: Readonly<Record<string, NameKind>> = { DNS: 'dns', 'IP Addre
 /** Each has room for the certificates of some 10,000 users. */
 const parsed = new TextCache<Certificate>(8 * 1024 ** 2);
 const typesOfKeys = new TextCache<KeyType | undefined>(8 * 1024 ** 2);
-const signatures = new TextCache<boolean>(2 * 1024 ** 2);
-const keyMatches = new TextCache<boolean>(1024 ** 2);
+const ecKeys = new TextCache<EcPublicKey>(8 * 1024 ** 2);
+const digests = new TextCache<string>(8 * 1024 ** 2);
+const signatures = new TextCache<boolean>(4 * 1024 ** 2);
+const keyMatches = new TextCache<boolean>(2 * 1024 ** 2);
 
 /** Digests keep the caches small, and private keys out of them. */
-const pairKey = (one: string, other: string): string => hash('sha256', `${one.length} ${one}${other}`, 'base64');
+const sha256 = (text: string): string => hash('sha256', text, 'base64');
+const digestOf = ({ pem }: Pick<Certificate, 'pem'>): string => digests.getOrCompute(pem, () => sha256(pem));
 
 /**
  * Parses the first certificate in `pem`; `where` names its source in messages. @throws PkiError
@@ -162,12 +165,16 @@ function namesOf(printed: string): { names: SubjectName[]; otherNames: string[] 
  * does not support.
  */
 export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
-  return signatures.getOrCompute(pairKey(leaf.pem, ca.pem), () => verifySignature(leaf, ca));
+  return signatures.getOrCompute(digestOf(leaf) + digestOf(ca), () => verifySignature(leaf, ca));
 }
 
-/** For a caller that has other proof of what `isSignedBy` checks. */
-export function rememberSignedBy(leaf: Certificate, ca: Certificate): void {
-  signatures.getOrCompute(pairKey(leaf.pem, ca.pem), () => true);
+/** For a caller that has other proof of a certificate's content and signature, so that OpenSSL need not parse it. */
+export function rememberCertificate(leaf: Certificate, ca: Certificate, ecKey: EcPublicKey | undefined): void {
+  parsed.getOrCompute(leaf.pem, () => leaf);
+  signatures.getOrCompute(digestOf(leaf) + digestOf(ca), () => true);
+  if (ecKey === undefined) return;
+  ecKeys.getOrCompute(leaf.pem, () => ecKey);
+  typesOfKeys.getOrCompute(leaf.pem, () => ecKey.type);
 }
 
 function verifySignature(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
@@ -205,7 +212,9 @@ export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certific
 
 function hasSameEcPoint(keyPem: string, { pem }: Pick<Certificate, 'pem'>): boolean {
   const point = ecKeyOfPrivatePem(keyPem)?.point;
-  return point !== undefined && point === ecKeyOfCertificate(toX509Certificate(pem, 'the certificate').raw)?.point;
+  if (point === undefined) return false;
+  const certified = ecKeys.get(pem) ?? ecKeyOfCertificate(toX509Certificate(pem, 'the certificate').raw);
+  return point === certified?.point;
 }
 
 /** Like `keyMatchesCertificate`, for a private key in PEM. False without a certificate. @throws PkiError `key-unreadable` */
@@ -214,7 +223,8 @@ export function keyPemMatches(
   where: string,
   certificate: Pick<Certificate, 'pem'> | undefined,
 ): boolean {
-  return keyMatches.getOrCompute(pairKey(keyPem, certificate?.pem ?? ''), () => {
+  const pair = sha256(keyPem) + (certificate === undefined ? '' : digestOf(certificate));
+  return keyMatches.getOrCompute(pair, () => {
     if (certificate !== undefined && hasSameEcPoint(keyPem, certificate)) return true;
     const key = keyFromPem(keyPem, where);
     return certificate !== undefined && keyMatchesCertificate(key, certificate);

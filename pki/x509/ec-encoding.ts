@@ -3,7 +3,7 @@
 
 import type { KeyType } from '../key-types.js';
 import { derTags, readChildren, readValue, tryParseDer } from './der.js';
-import { toPem } from './pem.js';
+import { fromCanonicalPem } from './pem.js';
 
 interface Encoding {
   readonly type: KeyType;
@@ -41,6 +41,8 @@ function recognize(der: Buffer, form: 'publicKey' | 'privateKey'): EcPublicKey |
   return undefined;
 }
 
+export const ecKeyOfPublicDer = (der: Buffer): EcPublicKey | undefined => recognize(der, 'publicKey');
+
 /** Among the signed fields of a certificate of version 3 (RFC 5280 4.1). */
 const publicKeyPosition = 6;
 
@@ -49,11 +51,11 @@ export function ecKeyOfCertificate(der: Buffer): EcPublicKey | undefined {
     const [signed] = readChildren(readValue(der), derTags.sequence, 'it');
     return readChildren(signed, derTags.sequence, 'the signed part')[publicKeyPosition];
   });
-  return field && recognize(field.whole, 'publicKey');
+  return field && ecKeyOfPublicDer(field.whole);
 }
 
 /** The public key that is stored with a private one. OpenSSL too compares only this with a certificate. */
 export function ecKeyOfPrivatePem(pem: string): EcPublicKey | undefined {
-  const der = Buffer.from(pem.split('-----')[2] ?? '', 'base64');
-  return toPem('PRIVATE KEY', der) === pem ? recognize(der, 'privateKey') : undefined;
+  const der = fromCanonicalPem('PRIVATE KEY', pem);
+  return der && recognize(der, 'privateKey');
 }

@@ -59,6 +59,9 @@ export function readAlgorithm(value: DerValue | undefined): AlgorithmField {
 export const readName = (value: DerValue | undefined, what: string): Buffer =>
   expectTag(value, derTags.sequence, what).whole;
 
+/** The octets of an integer, as Node shows a certificate's serial, in lower case. */
+export const serialOf = (octets: Buffer): string => octets.toString('hex').replace(/^00(?=[89a-f])/, '');
+
 export const isTime = (value: DerValue | undefined): boolean =>
   value?.tag === derTags.utcTime || value?.tag === derTags.generalizedTime;
 
@@ -214,7 +217,7 @@ function readRevoked(value: Parameters<typeof readChildren>[0]): CrlEntryFields 
   const [serial, revokedAt, extensions] = readChildren(value, derTags.sequence, 'a revoked certificate');
   const { content } = expectTag(serial, derTags.integer, 'a revoked serial number');
   return {
-    serial: content.toString('hex').replace(/^00(?=[89a-f])/, ''),
+    serial: serialOf(content),
     octets: content,
     revokedAt: readTime(revokedAt, 'a revocation date'),
     extensions: extensions === undefined ? undefined : readExtensions(extensions),

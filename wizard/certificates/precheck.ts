@@ -7,7 +7,7 @@ import { kitFiles, pkiFolder } from '../workspace/layout.js';
 /** A few signatures are not worth reading the files once more. */
 const minUsers = 10;
 
-/** Call it before checks of all client kits. It saves them from verifying the certificates that the ledger has. */
+/** Call it before checks of all client kits. It saves them from parsing and verifying the certificates that the ledger has. */
 export async function precheckKits(plan: Plan, dir: string): Promise<void> {
   const users = kitUsersOf(plan);
   const ca = users.length < minUsers ? undefined : await authorityState(join(dir, pkiFolder));
