@@ -55,6 +55,7 @@ export const escapeMarkdown = (value: string): string => visible(value).replace(
 
 /** A code span: fenced by one backtick more than the longest run inside (CommonMark 6.1). */
 export function markdownCode(value: string): string {
+  if (/^[\w.:/-]+$/.test(value)) return `\`${value}\``;
   const text = visible(value);
   const longest = Math.max(0, ...[...text.matchAll(/`+/g)].map(([run]) => run.length));
   const fence = '`'.repeat(longest + 1);

@@ -57,7 +57,10 @@ function findRecorded(pem: string, ledger: Ledger): RecordedCertificate | undefi
 }
 
 /** Intermediate certificates may follow it. */
-const firstBlockOf = (text: string): string => text.split(/(?=-----BEGIN)/, 1).join('');
+function firstBlockOf(text: string): string {
+  const next = text.indexOf('-----BEGIN', 1);
+  return next === -1 ? text : text.slice(0, next);
+}
 
 /**
  * Reports nothing: later checks read the files again, reuse the work for the same content, and examine all other content.

@@ -47,7 +47,7 @@ export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
   withFileErrors('read', path, async () => {
     const found = statSync(path);
     if (found.isFIFO() && !shellPipes.test(path)) throw pipeRefused(path);
-    if (found.isFile() && found.size > 0) return readSized(path, Math.min(found.size, bytesMax) + 1);
+    if (found.isFile() && found.size > 0) return readSized(path, found.size, bytesMax);
     const file = await open(path, 'r');
     try {
       return await readStream(file, bytesMax);
@@ -56,14 +56,15 @@ export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
     }
   });
 
-function readSized(path: string, length: number): Buffer {
+function readSized(path: string, size: number, bytesMax: number): Buffer {
+  const length = Math.min(size, bytesMax) + 1;
   const bytes = Buffer.allocUnsafe(length);
   const file = openSync(path, 'r');
   try {
     for (let at = 0; ; ) {
       const count = readSync(file, bytes, at, length - at, null);
       at += count;
-      if (count === 0 || at === length) return bytes.subarray(0, at);
+      if (count === 0 || at === size || at === length) return bytes.subarray(0, at);
     }
   } finally {
     closeSync(file);

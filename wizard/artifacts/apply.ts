@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { listFolder, pathExists, removeStaleTempFiles } from '#pki';
+import { isFolder, listFolder, pathExists, removeStaleTempFiles } from '#pki';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -13,7 +13,7 @@ import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
 import { kitFiles, kitsFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
 import { finishCaSwap } from '../workspace/rotation-stage.js';
-import { type ArtifactChange, artifactPhases } from './artifact.js';
+import { type ArtifactChange, artifactPhases, createChange } from './artifact.js';
 import { updateBundles } from './bundles.js';
 import { desiredArtifacts } from './desired.js';
 import { type Artifact, handlerOf } from './kinds.js';
@@ -77,15 +77,24 @@ async function changedUsers(plan: Plan, dir: string, users: readonly string[]): 
   return new Set([...users, ...missing]);
 }
 
+async function findMissingFolders(artifacts: readonly Artifact[], dir: string): Promise<ReadonlySet<string>> {
+  const missing = new Set<string>();
+  for (const folder of new Set(artifacts.map(({ path }) => dirname(path))))
+    if (!(await isFolder(join(dir, folder)))) missing.add(folder);
+  return missing;
+}
+
 /**
  * Compares the artifacts with what exists in DIR.
  * @throws PkiError `authority-broken`, or a file system error · WizardError `authority-incomplete`, `authority-differs`
  */
 async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date): Promise<readonly ApplyStep[]> {
   const reference = await readPkiState(dir, now);
+  // Saves checking each file of a new user.
+  const missing = await findMissingFolders(artifacts, dir);
   const observed = await mapConcurrent(artifacts, async (artifact) => ({
     artifact,
-    compare: await handlerOf(artifact).observe(dir),
+    compare: missing.has(dirname(artifact.path)) ? () => createChange : await handlerOf(artifact).observe(dir),
   }));
   const steps = observed.flatMap(({ artifact, compare }): ApplyStep[] => {
     const change = compare(reference);

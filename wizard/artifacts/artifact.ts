@@ -1,5 +1,5 @@
-import { dirname, join } from 'node:path';
-import { isFolder, modeOf, setMode } from '#pki';
+import { join } from 'node:path';
+import { modeOf, setMode } from '#pki';
 import { ignoresModes } from '../util/file-modes.js';
 import type { PkiState } from './reference.js';
 import type { ArtifactRunContext } from './run-context.js';
@@ -83,8 +83,6 @@ export function createHandler<Artifact extends { readonly path: string }, Seen>(
     title: kind.title(artifact),
     /** Reads what exists in DIR. @returns the comparison with it */
     observe: async (dir: string) => {
-      // Saves checking each file of a new user.
-      if (!(await isFolder(join(dir, dirname(artifact.path))))) return (): ArtifactChange => createChange;
       const seen = await kind.observe(dir, artifact);
       const restricted = await modeChange(dir, modes);
       return (reference: PkiState): ArtifactChange | undefined =>

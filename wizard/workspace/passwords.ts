@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readTextIfPresent } from '#pki';
+import { pathExists, readTextIfPresent } from '#pki';
 import type { Finding } from '../errors/finding.js';
 
 // Passwords are stored in the client kit in clear and in the initial-access file as a hash, nowhere else.
@@ -21,6 +21,8 @@ export function validatePassword(password: string): Finding | undefined {
 export const generatePassword = (): string => randomBytes(18).toString('base64url');
 
 export async function readPassword(path: string): Promise<string | undefined> {
+  // Most users have none, and creating an error for each is slow.
+  if (!(await pathExists(path))) return undefined;
   return (await readTextIfPresent(path))?.replace(/\r?\n$/, '');
 }
 

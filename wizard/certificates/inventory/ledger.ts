@@ -172,7 +172,9 @@ export async function observeLedger(
 
   return withDirLedgers(context, async (ledgers) => {
     const recent = [...selectRecent(ledgers, now)];
-    const issued = recent.filter(({ foundAt }) => foundAt === undefined);
+    // Most holders have only their file in DIR.
+    const holders = new Set(recent.filter(({ serial }) => !files.has(serial)).map(holderOf));
+    const issued = recent.filter((entry) => entry.foundAt === undefined && holders.has(holderOf(entry)));
     const found = recent.filter(({ foundAt, serial }) => foundAt !== undefined && !files.has(serial));
     return [
       ...observeCrl(ledgers[0], inDir[0], context),

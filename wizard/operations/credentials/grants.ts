@@ -38,8 +38,9 @@ export async function updateGrants(client: EtcdClient, job: GrantsJob, filter: A
   const { plan, dir, isUnattended } = job;
   const hasBegun = await openHistoryFile(dir).exists();
   const site = await openDirSite(client, { ...job, copies: 'all' });
+  const administrator = currentUsername();
   const authorOf = (user: string): string =>
-    isUnattended !== true && (hasBegun || filter.users?.includes(user)) ? currentUsername() : unknownAuthor;
+    isUnattended !== true && (hasBegun || filter.users?.includes(user)) ? administrator : unknownAuthor;
   const passwordsOf = (change: AccessChangeSet) => passwordsOfNewUsers(plan, dir, change);
   const outcome = await syncAccess(site, filter, { authorOf, passwordsOf });
   // The first run records all users, without knowing who granted their existing roles.
@@ -106,8 +107,9 @@ export async function resetInheritedPasswords(
   removed: readonly RemovedUser[],
 ): Promise<void> {
   const hadPassword = new Set(removed.flatMap(({ name, password }) => (password ? name : [])));
+  const plannedUsers = new Map(plan.access.users.map((user) => [user.name, user]));
   for (const { name, isKnown } of users) {
-    const planned = plan.access.users.find((user) => user.name === name);
+    const planned = plannedUsers.get(name);
     if (!isKnown || !target.users.has(name) || !(hadPassword.has(name) || planned?.password)) continue;
     // The store does not reveal whether a user has a password, so an unwanted one is overwritten unconditionally.
     const differences = planned?.password
