@@ -1,10 +1,10 @@
+import { previewPlanEdit } from './dir/plan-store.js';
+import type { Session } from './dir/session.js';
 import type { Engine } from './engine/engine.js';
 import { engineFor } from './engine/engines.js';
 import type { Plan } from './plan/plan.js';
 import type { Runtime } from './runtime/runtime.js';
 import { runtimeFor } from './runtime/runtimes.js';
-import { previewPlanEdit } from './workspace/plan-store.js';
-import type { Session } from './workspace/session.js';
 
 /** One cluster, as an operation sees it: DIR with its plan, and the engine and runtime that follow from the plan. */
 export interface Workspace extends Session {

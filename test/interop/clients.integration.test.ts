@@ -2,8 +2,8 @@
 
 import test from 'ava';
 import type { Etcd3, IOptions } from 'etcd3';
-import { kitFiles } from '../../wizard/workspace/layout.js';
-import { readPassword } from '../../wizard/workspace/passwords.js';
+import { kitFiles } from '../../wizard/dir/layout.js';
+import { readPassword } from '../../wizard/dir/passwords.js';
 import { testAuthority } from '../support/certificates.js';
 import { judge } from '../support/required-tools.js';
 import { asEtcd3 } from './as-etcd3.js';

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { readMemberPid } from '../../wizard/workspace/pid-files.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 

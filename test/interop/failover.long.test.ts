@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { readMemberPid } from '../../wizard/workspace/pid-files.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.js';
 import { asEtcd3 } from './as-etcd3.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import test from 'ava';
 import { keysWithPrefix } from '#cluster';
-import { kitFiles } from '../../wizard/workspace/layout.js';
+import { kitFiles } from '../../wizard/dir/layout.js';
 import { judge } from '../support/required-tools.js';
 import { isLarge } from '../support/size.js';
 import { until } from '../support/wait.js';

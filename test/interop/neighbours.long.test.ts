@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { kitFiles } from '../../wizard/workspace/layout.js';
-import { readMemberPid } from '../../wizard/workspace/pid-files.js';
+import { kitFiles } from '../../wizard/dir/layout.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.js';
 import { LocalCluster } from './local-cluster.js';
 
 // Clients of all bad manners at once, each kind a process of its own, and one that behaves.

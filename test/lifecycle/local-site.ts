@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mayBeAlive, processIdentity } from '../../wizard/workspace/process-identity.js';
+import { mayBeAlive, processIdentity } from '../../wizard/dir/process-identity.js';
 import { freePorts } from '../support/ports.js';
 import { runHere } from '../support/quorate.js';
 import { until } from '../support/wait.js';

@@ -4,7 +4,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { mayBeAlive } from '../../wizard/workspace/process-identity.js';
+import { mayBeAlive } from '../../wizard/dir/process-identity.js';
 import { until } from '../support/wait.js';
 import { signInLink } from '../wizard/portal/kits.js';
 import type { TestProvider } from '../wizard/portal/provider.js';

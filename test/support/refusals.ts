@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import fs, { type Dirent } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { historyFile, portalFiles, stateFile } from '../../wizard/workspace/layout.js';
+import { historyFile, portalFiles, stateFile } from '../../wizard/dir/layout.js';
 
 // The originals: a test replaces these functions to see which files a command opens.
 const { closeSync, openSync, readdirSync, readFileSync, statSync } = fs;

@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { pathExists } from '#pki';
 import { servesKubernetes } from '../client/client.js';
+import { isAdopted } from '../dir/adoption.js';
+import { kitFiles } from '../dir/layout.js';
+import { hasRestoredAccess } from '../dir/restore-record.js';
+import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { apiServerUser } from '../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { isAdopted } from '../workspace/adoption.js';
-import { kitFiles } from '../workspace/layout.js';
-import { hasRestoredAccess } from '../workspace/restore-record.js';
-import type { Session } from '../workspace/session.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
 import { isEnablingAuth, settleAuth } from './enable-auth.js';
 

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
+import { isAdopted } from '../dir/adoption.js';
+import { kitFiles } from '../dir/layout.js';
+import { readPassword } from '../dir/passwords.js';
+import { hasRestoredAccess, recordAccessReconciled } from '../dir/restore-record.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { type Plan, type User, usersOf } from '../plan/plan.js';
-import { isAdopted } from '../workspace/adoption.js';
-import { kitFiles } from '../workspace/layout.js';
-import { readPassword } from '../workspace/passwords.js';
-import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
 import { planFacts } from './desired/facts.js';
 import { openDirSite } from './dir-site.js';
 import { enableAuth, recordAdditions, settleAuth } from './enable-auth.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
+import { kitFiles } from '../dir/layout.js';
+import { generatePassword, readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { pluralize } from '../util/format.js';
-import { kitFiles } from '../workspace/layout.js';
-import { generatePassword, readPassword } from '../workspace/passwords.js';
 import type { AccessFacts } from './desired/facts.js';
 import type { NewAccessEvent } from './history/events.js';
 import { addPasswordChanges, findPasswordDifferences, type PasswordDifference, updatePasswords } from './passwords.js';

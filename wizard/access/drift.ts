@@ -1,8 +1,8 @@
 import { ClusterError, withTimeout } from '#cluster';
 import { withRootClient } from '../client/client.js';
 import { acceptsConnections } from '../client/health.js';
+import { hasAdminFiles } from '../dir/admin-files.js';
 import type { Plan } from '../plan/plan.js';
-import { hasAdminFiles } from '../workspace/admin-files.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
 import { addPasswordChanges, findPasswordDifferences, type PasswordDifference } from './passwords.js';

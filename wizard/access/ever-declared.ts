@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listSubfolders } from '#pki';
+import { kitsFolder } from '../dir/layout.js';
+import { StateSection } from '../dir/state.js';
 import { accessTypes } from '../plan/values.js';
-import { kitsFolder } from '../workspace/layout.js';
-import { StateSection } from '../workspace/state.js';
 import { mergePermissionsByRange } from './steps.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { type AdminLogin, adoptedLogin, pendingLogin } from '../dir/admin-login.js';
+import { kitFiles } from '../dir/layout.js';
+import { generatePassword, readPassword } from '../dir/passwords.js';
+import { moveToRetired } from '../dir/set-aside.js';
 import { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { type AdminLogin, adoptedLogin, pendingLogin } from '../workspace/admin-login.js';
-import { kitFiles } from '../workspace/layout.js';
-import { generatePassword, readPassword } from '../workspace/passwords.js';
-import { moveToRetired } from '../workspace/set-aside.js';
 import type { AccessChange } from './plan-access.js';
 import { recreateUser } from './reconcile.js';
 import type { DeclaredAccess } from './users-and-roles.js';

@@ -10,12 +10,12 @@ import {
   patroniSettings,
   traefikSettings,
 } from '#templates';
+import { controlPlaneFolder } from '../dir/control-plane.js';
+import { kitFiles, kitFolder } from '../dir/layout.js';
 import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.js';
 import { gatewayProfile } from '../plan/gateway-certificate.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { userValidity } from '../plan/validity.js';
-import { controlPlaneFolder } from '../workspace/control-plane.js';
-import { kitFiles, kitFolder } from '../workspace/layout.js';
 import { withKitPassword } from './kinds/settings.js';
 import type { Artifact } from './kinds.js';
 

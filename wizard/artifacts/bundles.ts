@@ -1,6 +1,6 @@
+import { updateKubeadmFiles } from '../dir/control-plane.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { updateKubeadmFiles } from '../workspace/control-plane.js';
 import { updateApplicationKits } from './application-kit.js';
 
 /** Updates the files of DIR that are copies of its certificates and passwords. Call it with DIR's lock, after any of them may have changed. */

@@ -9,8 +9,8 @@ import {
   type LeafRequest,
   readCertificates,
 } from '#pki';
-import { issuedFolder, pkiFolder } from '../workspace/layout.js';
-import { hasCaMarker, outgoingCaFolders, rotationReplacesKeys, serverCaFolder } from '../workspace/rotation-stage.js';
+import { issuedFolder, pkiFolder } from '../dir/layout.js';
+import { hasCaMarker, outgoingCaFolders, rotationReplacesKeys, serverCaFolder } from '../dir/rotation-stage.js';
 import type { ArtifactRunContext } from './run-context.js';
 
 // Which CA signs a certificate during a rotation, and whether its key is kept.

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
+import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
+import { outgoingCaFolders, trustedCaFolders } from '../dir/rotation-stage.js';
 import { enginesByName } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { EngineName } from '../plan/plan.js';
-import { maxCrlBytes, pkiFolder } from '../workspace/layout.js';
-import { outgoingCaFolders, trustedCaFolders } from '../workspace/rotation-stage.js';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs. etcd reads one
 // list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store applies a list only to certificates

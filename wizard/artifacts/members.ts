@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { peerName, peerNameIn } from '#pki';
+import { kitFiles, memberFiles, memberFolder, memberTree, upkeepFiles } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import {
   certifiedAddresses,
@@ -13,7 +14,6 @@ import {
 import { machineValidity } from '../plan/validity.js';
 import { requirePeerNameKept } from '../runtime/peer-domain.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
-import { kitFiles, memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
 import { privateFolderMode, publicFolderMode } from './artifact.js';
 import { initialAccess } from './kinds/access.js';
 import type { KeyPairArtifact } from './kinds/certificate.js';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
+import { kitFiles } from '../dir/layout.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { kitFiles } from '../workspace/layout.js';
 import { desiredArtifacts } from './desired.js';
 
 /** Files that differ from the plan only because DIR was moved: they contain its previous path. */

@@ -1,13 +1,13 @@
 import { join, relative } from 'node:path';
 import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
+import { memberTree, portalFiles, portalFolder, providerCaFile } from '../dir/layout.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
 import { clientUrl } from '../plan/plan.js';
 import { listenAddressOf } from '../plan/portal-listen.js';
 import { machineValidity } from '../plan/validity.js';
 import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/host-layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { memberTree, portalFiles, portalFolder, providerCaFile } from '../workspace/layout.js';
 import { privateFolderMode } from './artifact.js';
 import type { CopiedKeyPair } from './kinds/copy.js';
 import type { Artifact } from './kinds.js';

@@ -1,15 +1,15 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { type AuthorityState, authorityState, modeOf, PkiError, readBytes, readRevocationList } from '#pki';
-import type { EngineName } from '../plan/plan.js';
-import { crlFileName, maxCrlBytes, pkiFolder } from '../workspace/layout.js';
+import { crlFileName, maxCrlBytes, pkiFolder } from '../dir/layout.js';
 import {
   outgoingCaFolders,
   readAdoptedServerCas,
   readTrustBundle,
   rotationReplacesKeys,
   serverCaFolder,
-} from '../workspace/rotation-stage.js';
+} from '../dir/rotation-stage.js';
+import type { EngineName } from '../plan/plan.js';
 import { readCrlSigners, readMemberCrl } from './member-trust.js';
 
 /** What artifacts are compared with, beside the plan. */

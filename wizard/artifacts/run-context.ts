@@ -1,7 +1,7 @@
 import type { Authority } from '#pki';
-import { noPassphrases, openDirAuthority, type PassphraseSource } from '../workspace/authority.js';
-import { pkiFolder } from '../workspace/layout.js';
-import { readTrustBundle, serverCaFolder } from '../workspace/rotation-stage.js';
+import { noPassphrases, openDirAuthority, type PassphraseSource } from '../dir/authority.js';
+import { pkiFolder } from '../dir/layout.js';
+import { readTrustBundle, serverCaFolder } from '../dir/rotation-stage.js';
 
 export interface ArtifactRunOptions {
   /** Absolute. */

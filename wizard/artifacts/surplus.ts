@@ -1,10 +1,5 @@
 import { join } from 'node:path';
 import { listFolder, listSubfolders, pathExists } from '#pki';
-import { applicationNames, applications } from '../plan/applications.js';
-import { kitUsersOf, type Member, type Plan, usersOf } from '../plan/plan.js';
-import { engineNames, runModes } from '../plan/values.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { quoteIfNeeded } from '../util/format.js';
 import {
   kitFiles,
   kitFolder,
@@ -13,8 +8,13 @@ import {
   membersFolder,
   memberTree,
   portalFolder,
-} from '../workspace/layout.js';
-import { readMemberPid } from '../workspace/pid-files.js';
+} from '../dir/layout.js';
+import { readMemberPid } from '../dir/pid-files.js';
+import { applicationNames, applications } from '../plan/applications.js';
+import { kitUsersOf, type Member, type Plan, usersOf } from '../plan/plan.js';
+import { engineNames, runModes } from '../plan/values.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { applicationFiles } from './application-kit.js';
 import type { SurplusArtifact } from './kinds/surplus.js';
 import type { Artifact } from './kinds.js';

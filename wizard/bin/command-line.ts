@@ -29,12 +29,12 @@ import { localPhrases } from '../cli/suggestions/synonyms.js';
 import { translate } from '../cli/suggestions/translate.js';
 import type { Terminal } from '../cli/terminal.js';
 import type { Usage } from '../cli/usage.js';
+import { pkiFolder, planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { type NextStep, withCaller } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
 import { usageError } from '../errors/usage.js';
 import { version } from '../version.js';
-import { pkiFolder, planFile } from '../workspace/layout.js';
 import { loadCommand } from './loaders.js';
 
 // Builds the commander parser from the command catalogue. Contains no command logic.

@@ -23,15 +23,15 @@ import {
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { implicitAltNames } from '../artifacts/members.js';
 import { tlsHandshake } from '../client/handshake.js';
+import { withDirLedger } from '../dir/authority.js';
+import { knownAuthorities } from '../dir/authority-history.js';
+import { pkiFolder } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { invitedUsersOf, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { withDirLedger } from '../workspace/authority.js';
-import { knownAuthorities } from '../workspace/authority-history.js';
-import { pkiFolder } from '../workspace/layout.js';
 
 /** Returns the plan with `pki.peerDomain` if the CA forbids the default name of peers; otherwise the same object. */
 export function withNeededPeerDomain(plan: Plan, chain: AuthorityChain): Plan {

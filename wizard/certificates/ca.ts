@@ -23,18 +23,18 @@ import {
   validateAuthorityChain,
 } from '#pki';
 import { authorityArtifact } from '../artifacts/desired.js';
+import { isAdopted } from '../dir/adoption.js';
+import { protectFromGit } from '../dir/gitignore.js';
+import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../dir/layout.js';
+import { withLock } from '../dir/lock.js';
+import { editPlan } from '../dir/plan-store.js';
+import { listCaFolders } from '../dir/rotation-stage.js';
+import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { withPeerDomain } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
 import { commonNameLengthMax } from '../plan/rules.js';
-import { isAdopted } from '../workspace/adoption.js';
-import { protectFromGit } from '../workspace/gitignore.js';
-import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../workspace/layout.js';
-import { withLock } from '../workspace/lock.js';
-import { editPlan } from '../workspace/plan-store.js';
-import { listCaFolders } from '../workspace/rotation-stage.js';
-import type { Session } from '../workspace/session.js';
 import {
   findLiveConflicts,
   findPlanConflicts,

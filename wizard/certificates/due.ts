@@ -1,9 +1,9 @@
 // An entry of the inventory, and the rule for what is due. Pure.
 
 import { type Certificate, dayMs, earlyRenewalTime, renewalTime } from '#pki';
+import type { Session } from '../dir/session.js';
 import { command } from '../errors/hints.js';
 import type { Member } from '../plan/plan.js';
-import type { Session } from '../workspace/session.js';
 
 export type EntryKind =
   | 'ca'

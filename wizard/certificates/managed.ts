@@ -18,14 +18,14 @@ import {
 import { desiredArtifacts } from '../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/certificate.js';
 import { kitCredentials } from '../artifacts/kit.js';
+import { withDirLedgers } from '../dir/authority.js';
+import { issuedFolder, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
 import { findProfile } from '../plan/profiles.js';
 import { isLongLivedProfile, untilCaExpires } from '../plan/validity.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { didYouMean } from '../util/nearest.js';
-import { withDirLedgers } from '../workspace/authority.js';
-import { issuedFolder, pkiFolder } from '../workspace/layout.js';
 import { needsRenewal, type RenewalState, standingOf } from './due.js';
 import { plannedCertificates } from './planned.js';
 import { toSafeFileName } from './typed-names.js';

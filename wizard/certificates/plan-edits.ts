@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import { authorityState, canSignAuthorities, certificatesOf, permitsName, requireValidAuthority } from '#pki';
 import { requirePeerDomainKept } from '../artifacts/members.js';
+import { pkiFolder } from '../dir/layout.js';
+import { previewPlanEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
-import { pkiFolder } from '../workspace/layout.js';
-import { previewPlanEdit } from '../workspace/plan-store.js';
 import { findPlanConflicts } from './ca-checks.js';
 
 /**

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { authorityState, PkiError, precheckKeyPairs } from '#pki';
+import { withDirLedger } from '../dir/authority.js';
+import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
-import { withDirLedger } from '../workspace/authority.js';
-import { kitFiles, pkiFolder } from '../workspace/layout.js';
 
 /** A few signatures are not worth reading the files once more. */
 const minUsers = 10;

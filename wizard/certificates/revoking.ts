@@ -5,15 +5,15 @@ import { type Authority, haveSameKey, type Ledger, type LedgerEntry, renewRevoca
 import { copyCrl } from '../artifacts/kinds/files.js';
 import { readMemberCrl } from '../artifacts/member-trust.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
+import { type AuthorityContext, openDirAuthority } from '../dir/authority.js';
+import { readCompromisedKeys } from '../dir/compromised-keys.js';
+import { withLock } from '../dir/lock.js';
+import { finishCaSwap, listCaFolders } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { type AuthorityContext, openDirAuthority } from '../workspace/authority.js';
-import { readCompromisedKeys } from '../workspace/compromised-keys.js';
-import { withLock } from '../workspace/lock.js';
-import { finishCaSwap, listCaFolders } from '../workspace/rotation-stage.js';
 import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
 
 /** A member's copy of the revocation list. */

@@ -1,9 +1,9 @@
 // A renewal leaves the previous certificate valid, so the ledger alone does not tell which one is current.
 
 import { haveSameKey, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { withDirLedgers } from '../dir/authority.js';
 import { certificateOwner } from '../plan/gateway-certificate.js';
 import type { Plan } from '../plan/plan.js';
-import { withDirLedgers } from '../workspace/authority.js';
 import { findCertificatePem, selectFromLedgers } from './find.js';
 import { isSuccessor } from './inventory/ledger.js';
 import { listCertificates, readCertificates } from './managed.js';

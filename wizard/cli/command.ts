@@ -1,6 +1,6 @@
+import type { Session } from '../dir/session.js';
 import type { ExitCode } from '../errors/errors.js';
 import type { GuardOptions } from '../runtime/runtime.js';
-import type { Session } from '../workspace/session.js';
 import { passphraseVariable, passwordVariable } from './given-secrets.js';
 import type { OptionValues } from './option-types.js';
 import type { Passphrases } from './passphrases.js';

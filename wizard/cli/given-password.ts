@@ -1,10 +1,10 @@
 // `--password-stdin`.
 
 import { join } from 'node:path';
+import { kitFiles } from '../dir/layout.js';
+import { readPassword, validatePassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
-import { kitFiles } from '../workspace/layout.js';
-import { readPassword, validatePassword } from '../workspace/passwords.js';
 import type { Context } from './command.js';
 import { readSecretFromStdin } from './given-secrets.js';
 import { askNewSecret } from './prompts/ask.js';

@@ -1,6 +1,6 @@
 import type { PkiError } from '#pki';
+import type { PassphraseSource } from '../dir/authority.js';
 import { usageError } from '../errors/usage.js';
-import type { PassphraseSource } from '../workspace/authority.js';
 import { newPassphraseVariable, passphraseVariable, readSecretFromFdOrEnv } from './given-secrets.js';
 import { askExistingSecret, askNewSecret } from './prompts/ask.js';
 import type { Terminal } from './terminal.js';

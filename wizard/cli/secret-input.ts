@@ -1,7 +1,7 @@
+import { generatePassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { usageError } from '../errors/usage.js';
-import { generatePassword } from '../workspace/passwords.js';
 import { readSecretFromEnv, readSecretFromFd } from './given-secrets.js';
 import { askExistingSecret, askNewSecret } from './prompts/ask.js';
 import type { Terminal } from './terminal.js';

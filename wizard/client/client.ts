@@ -2,17 +2,17 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { join } from 'node:path';
 import { ChannelPool, type ClientTls, EtcdClient } from '#cluster';
 import { type ClientFiles, readClientFiles } from '#pki';
+import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../dir/admin-files.js';
+import { readAdminLogin } from '../dir/admin-login.js';
+import { kitFiles } from '../dir/layout.js';
+import { ownerHint } from '../dir/ownership.js';
+import { readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { apiServerUser } from '../plan/applications.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../workspace/admin-files.js';
-import { readAdminLogin } from '../workspace/admin-login.js';
-import { kitFiles } from '../workspace/layout.js';
-import { ownerHint } from '../workspace/ownership.js';
-import { readPassword } from '../workspace/passwords.js';
 import { currentTransport } from './transport.js';
 
 function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {

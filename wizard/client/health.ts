@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
+import { runFolder } from '../dir/layout.js';
+import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl } from '../plan/plan.js';
-import { runFolder } from '../workspace/layout.js';
-import type { Session } from '../workspace/session.js';
 import { currentTransport, tryConnect } from './transport.js';
 
 export const healthPollIntervalMs = 15;

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { readTextIfPresent } from '#pki';
+import { adminFiles } from '../dir/admin-files.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { parseJson } from '../util/input.js';
-import { adminFiles } from '../workspace/admin-files.js';
 import { responseTimeoutMs } from './health.js';
 import { fetchPage, type TlsCredentials } from './pages.js';
 

@@ -5,6 +5,10 @@ import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { futureBackupHint, futureDatedBackups } from '../client/backup-files.js';
+import { pkiFolder, planFile } from '../dir/layout.js';
+import { readMemberPid } from '../dir/pid-files.js';
+import { startTimeOf } from '../dir/process-identity.js';
+import { readUpkeepResults } from '../dir/upkeep-record.js';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
@@ -15,10 +19,6 @@ import { probeMemberPorts, probePort } from '../runtime/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { isReadDenied } from '../util/file-access.js';
 import { ignoredModes, ignoresModes } from '../util/file-modes.js';
-import { pkiFolder, planFile } from '../workspace/layout.js';
-import { readMemberPid } from '../workspace/pid-files.js';
-import { startTimeOf } from '../workspace/process-identity.js';
-import { readUpkeepResults } from '../workspace/upkeep-record.js';
 import {
   type DoctorCode,
   type DoctorFinding,

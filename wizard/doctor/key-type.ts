@@ -9,9 +9,9 @@ import {
   readCertificates,
 } from '#pki';
 import { listCertificates } from '../certificates/managed.js';
+import { issuedFolder, pkiFolder } from '../dir/layout.js';
 import type { Plan } from '../plan/plan.js';
 import { manualPath } from '../version.js';
-import { issuedFolder, pkiFolder } from '../workspace/layout.js';
 import { type DoctorFinding, doctorInfoFinding } from './finding.js';
 
 const datedKeyTypes: Readonly<Record<string, string>> = { 'ecdsa-p256': 'a P-256', ed25519: 'an Ed25519' };

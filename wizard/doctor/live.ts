@@ -3,13 +3,13 @@
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { servesKubernetes } from '../client/client.js';
 import type { TlsCredentials } from '../client/pages.js';
+import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import type { Session } from '../workspace/session.js';
 import { authFindings } from './access.js';
 import {
   type DoctorFinding,

@@ -7,13 +7,13 @@ import { portalArtifacts, portalCaName } from '../artifacts/portal.js';
 import { findCertificatePem, selectFromLedgers } from '../certificates/find.js';
 import { isFromPortal } from '../certificates/inventory/ledger.js';
 import { listCertificates } from '../certificates/managed.js';
+import { withDirLedgers } from '../dir/authority.js';
+import { readRotationStage } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { withDirLedgers } from '../workspace/authority.js';
-import { readRotationStage } from '../workspace/rotation-stage.js';
 import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
 
 /** Says what it was issued for; undefined for those of devices and `cert issue`, whose keys need not be in DIR. */

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { listFolder, pathExists } from '#pki';
+import { memberFiles } from '../dir/layout.js';
 import { exitCodes } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
 import type { ReleaseRequest } from '../packaging/release.js';
 import { semiSpaceFlag } from '../util/v8-flags.js';
 import { imageName, mainScriptPath, version } from '../version.js';
-import { memberFiles } from '../workspace/layout.js';
 import type { Engine } from './engine.js';
 
 function loadPackaging({ etcd }: ReleaseRequest) {

@@ -1,7 +1,7 @@
+import { recordRestoredCluster } from '../dir/restore-history.js';
+import { recordRevisionSettled } from '../dir/restore-record.js';
+import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';
-import { recordRestoredCluster } from '../workspace/restore-history.js';
-import { recordRevisionSettled } from '../workspace/restore-record.js';
-import type { Session } from '../workspace/session.js';
 import type { Engine } from './engine.js';
 
 /**

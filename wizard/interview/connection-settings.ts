@@ -7,6 +7,7 @@ import type { Context } from '../cli/command.js';
 import { exampleCommandLines, exampleUser } from '../cli/commands/next-lines.js';
 import { runsLocally } from '../cli/prompts/offers.js';
 import { currentTransport } from '../client/transport.js';
+import { kitFiles, kitFolder } from '../dir/layout.js';
 import { command } from '../errors/hints.js';
 import {
   type ApplicationUser,
@@ -16,7 +17,6 @@ import {
   isGatewayUser,
 } from '../plan/applications.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
-import { kitFiles, kitFolder } from '../workspace/layout.js';
 
 function pointToKit({ terminal, dir }: Context, user: ApplicationUser): void {
   const path = terminal.path(join(dir, applicationFiles(user).settings));

@@ -10,6 +10,8 @@ import { formatApplySteps } from '../cli/commands/apply.js';
 import { revocationPrompt } from '../cli/commands/confirm.js';
 import { findPlan } from '../cli/commands/plan-file.js';
 import { warnIfNodeOutdated } from '../cli/node-release.js';
+import { planFile } from '../dir/layout.js';
+import { withLock } from '../dir/lock.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { applyWholePlan } from '../operations/apply/scoped/files.js';
@@ -17,8 +19,6 @@ import { findRefusedInputs } from '../operations/edits/inputs.js';
 import { throwRefusals } from '../operations/edits/refusals.js';
 import type { Plan } from '../plan/plan.js';
 import { printNewPlan, printPlan } from '../plan/print.js';
-import { planFile } from '../workspace/layout.js';
-import { withLock } from '../workspace/lock.js';
 import { openWorkspace } from '../workspace.js';
 
 /** @param answers what it differs from */

@@ -7,11 +7,11 @@ import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
 import type { Answers } from '../cli/prompts/question.js';
+import { pkiFolder } from '../dir/layout.js';
 import { applicationOf } from '../plan/applications.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
-import { pkiFolder } from '../workspace/layout.js';
 import { planDiffers } from './create.js';
 import { answersFromOptions, applyEditOptions } from './given-answers.js';
 

@@ -11,6 +11,8 @@ import { exampleCommandLines, suggestUpkeep } from '../cli/commands/next-lines.j
 import { confirm } from '../cli/prompts/ask.js';
 import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
 import { printPlanFinding } from '../cli/report.js';
+import { readDirKeyType } from '../dir/key-type.js';
+import { planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { startLocalCluster } from '../operations/apply/scoped/up.js';
 import { printPendingAccess } from '../operations/credentials/pending-access.js';
@@ -20,8 +22,6 @@ import { defaultPlan, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { pluralize } from '../util/format.js';
 import { readAtMost } from '../util/input.js';
-import { readDirKeyType } from '../workspace/key-type.js';
-import { planFile } from '../workspace/layout.js';
 import { openWorkspace } from '../workspace.js';
 import { nothingWritten, planDiffers, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { applyEditOptions, hasEditOptions } from './given-answers.js';

@@ -3,11 +3,11 @@
 import { type Options, parseReleaseOptions, releaseWords } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { runsLocally } from '../cli/prompts/offers.js';
+import { waitOptions } from '../dir/session.js';
 import { installEtcdTools } from '../engine/etcd-tools.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
-import { waitOptions } from '../workspace/session.js';
 import { missingLocalEtcd } from './checks.js';
 import { interviewForSetup, type Setup } from './conversation.js';
 import { nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';

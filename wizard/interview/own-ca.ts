@@ -7,9 +7,9 @@ import { findPlanConflicts, withNeededPeerDomain } from '../certificates/ca-chec
 import type { Context } from '../cli/command.js';
 import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
 import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.js';
+import { pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import type { Plan } from '../plan/plan.js';
-import { pkiFolder } from '../workspace/layout.js';
 
 /** Opens the CA, and checks that it can issue the plan's certificates. Changes nothing. @throws WizardError */
 export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): Promise<CheckedCa> {

@@ -1,10 +1,10 @@
 import type { RevocationResult } from '../certificates/revoking.js';
+import type { Session } from '../dir/session.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import type { PendingChange } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { pluralize } from '../util/format.js';
-import type { Session } from '../workspace/session.js';
 import type { Workspace } from '../workspace.js';
 
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>

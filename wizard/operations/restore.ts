@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import type { SnapshotRestoreOptions, SnapshotRestoreResult } from '#cluster/snapshots';
+import { restoredFolder } from '../dir/layout.js';
+import { withLock } from '../dir/lock.js';
+import { readRestoreRecord, writeRestoreRecord } from '../dir/restore-record.js';
+import type { Session } from '../dir/session.js';
+import { deleteRestoredData, stageData } from '../dir/staged-data.js';
 import { dataStateAt } from '../engine/data-state.js';
 import { enginesByName } from '../engine/engines.js';
 import { recordRestoredData, requireReadableData } from '../engine/restored-data.js';
 import { WizardError } from '../errors/errors.js';
 import type { EngineName, Member, Plan } from '../plan/plan.js';
 import { peerUrl } from '../plan/plan.js';
-import { restoredFolder } from '../workspace/layout.js';
-import { withLock } from '../workspace/lock.js';
-import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
-import type { Session } from '../workspace/session.js';
-import { deleteRestoredData, stageData } from '../workspace/staged-data.js';
 import type { Workspace } from '../workspace.js';
 
 export interface RestoreOptions

@@ -3,9 +3,9 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { readText } from '#pki';
+import { kitFiles } from '../dir/layout.js';
+import type { Session } from '../dir/session.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { kitFiles } from '../workspace/layout.js';
-import type { Session } from '../workspace/session.js';
 
 async function hasExpiredRootKit({ dir, now }: Session): Promise<boolean> {
   try {

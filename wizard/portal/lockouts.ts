@@ -6,15 +6,15 @@ import { parsePortalKeyFile } from '../access/records/key-file.js';
 import { isFromAccessRequest } from '../access/records/people.js';
 import { predatesRemoval } from '../access/records/revocations.js';
 import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
+import { withDirLedger } from '../dir/authority.js';
+import { portalFiles, portalFolder } from '../dir/layout.js';
+import { listCaFolders } from '../dir/rotation-stage.js';
 import { command } from '../errors/hints.js';
 import { validUserCertificates } from '../operations/credentials/certificates.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../operations/portal/script.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
-import { withDirLedger } from '../workspace/authority.js';
-import { portalFiles, portalFolder } from '../workspace/layout.js';
-import { listCaFolders } from '../workspace/rotation-stage.js';
 
 // Which users of the portal lose access when the old CA is dropped.
 

@@ -3,9 +3,9 @@
 import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { type ClientFiles, PkiError } from '#pki';
 import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../client/client.js';
+import type { Session } from '../dir/session.js';
 import { type Member, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { successfulResults } from '../util/concurrent.js';
-import type { Session } from '../workspace/session.js';
 import { type Outcome, type Statement, unverified, type Verification } from './verification.js';
 
 export interface ProbeTarget extends Pick<Session, 'dir' | 'signal'> {

@@ -1,10 +1,10 @@
 // Tries whether a removed user's certificates are rejected, before their name is used again.
 
+import { findNameRisks } from '../dir/name-risks.js';
 import { WizardError } from '../errors/errors.js';
 import { command, renderHint } from '../errors/hints.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { findNameRisks } from '../workspace/name-risks.js';
 import { enforcementSteps, isAccepted, probeRevocations, type RevocationTarget } from './revocations.js';
 import { membersOf } from './verification.js';
 

@@ -2,21 +2,21 @@
 
 import { join } from 'node:path';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
-import { command, type Hint, type NextStep } from '../errors/hints.js';
-import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { currentAdoptedUsers, removedAdoptedUsers } from '../workspace/adoption.js';
-import { withDirAuthority, withDirLedger } from '../workspace/authority.js';
-import { pkiFolder } from '../workspace/layout.js';
-import { rosterSection } from '../workspace/roster-section.js';
-import { listCaFolders } from '../workspace/rotation-stage.js';
-import type { Session } from '../workspace/session.js';
+import { currentAdoptedUsers, removedAdoptedUsers } from '../dir/adoption.js';
+import { withDirAuthority, withDirLedger } from '../dir/authority.js';
+import { pkiFolder } from '../dir/layout.js';
+import { rosterSection } from '../dir/roster-section.js';
+import { listCaFolders } from '../dir/rotation-stage.js';
+import type { Session } from '../dir/session.js';
 import {
   readUnconfirmedRevocations,
   type UnconfirmedRevocation,
   updateUnconfirmedRevocations,
-} from '../workspace/unconfirmed-revocations.js';
+} from '../dir/unconfirmed-revocations.js';
+import { command, type Hint, type NextStep } from '../errors/hints.js';
+import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { quoteIfNeeded } from '../util/format.js';
 import { type Admission, isAdmitted, noCertificate, tryAdmission } from './admission.js';
 import {
   maxProbes,

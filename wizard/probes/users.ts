@@ -9,10 +9,10 @@ import {
   readFirstKey,
   readRolePermissions,
 } from '../client/permissions.js';
+import { kitFiles } from '../dir/layout.js';
+import { readPassword } from '../dir/passwords.js';
 import type { Hint } from '../errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { kitFiles } from '../workspace/layout.js';
-import { readPassword } from '../workspace/passwords.js';
 import { type Candidate, tryAs, unlessRejected } from './admission.js';
 import { isDenial, type Probe, type ProbedMember } from './members.js';
 import { confirmed, type Outcome, refuted, unverified } from './verification.js';

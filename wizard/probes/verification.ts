@@ -1,9 +1,9 @@
 // The result of trying a claim on the running cluster. A command reports success only for what a probe has confirmed.
 
+import type { Reporter } from '../dir/session.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { type Hint, renderHint } from '../errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
-import type { Reporter } from '../workspace/session.js';
 
 /** What each claim says about its subjects. The keys are part of `--json`. */
 const claims = {

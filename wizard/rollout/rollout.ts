@@ -1,9 +1,9 @@
 // inspect -> observe -> preflight -> plan -> confirm -> execute
 
+import { withLock } from '../dir/lock.js';
 import { WizardError } from '../errors/errors.js';
 import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
 import { withSshPool } from '../runtime/ssh/ssh-pool.js';
-import { withLock } from '../workspace/lock.js';
 import type { Workspace } from '../workspace.js';
 import { deferredLines } from './describe.js';
 import { RolloutExecutor } from './executor.js';

@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import { publicMode } from '#pki';
 import { installGuide, quoteShellIfNeeded } from '#templates';
+import { installGuideFile, membersFolder, memberTree } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
-import { installGuideFile, membersFolder, memberTree } from '../workspace/layout.js';
 import type { HostLayout } from './host-layout.js';
 import { hostUpkeepSettings } from './host-upkeep.js';
 import { installerHint } from './installer-hints.js';

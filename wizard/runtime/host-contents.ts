@@ -2,11 +2,11 @@
 
 import { basename } from 'node:path';
 import { type InstalledFile, type InstallSteps, markdownCode } from '#templates';
+import { memberFiles, portalFiles, upkeepFiles } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
 import { hasHostUpkeep, type Plan, plannedEtcdVersion } from '../plan/plan.js';
 import { imageName, version } from '../version.js';
-import { memberFiles, portalFiles, upkeepFiles } from '../workspace/layout.js';
 import { type HostLayout, hostCrlPath, unitFolder } from './host-layout.js';
 
 const row = (purpose: string, ...paths: readonly string[]): InstalledFile => ({ paths, purpose });

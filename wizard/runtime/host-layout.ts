@@ -1,8 +1,8 @@
 import type { HostScript, InstallSteps, Variables } from '#templates';
+import { crlFileName } from '../dir/layout.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { splitUrls } from '../plan/listeners.js';
 import { type Member, type Plan, serviceName } from '../plan/plan.js';
-import { crlFileName } from '../workspace/layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** Lower ports need a capability: ip(7), ip_unprivileged_port_start. */

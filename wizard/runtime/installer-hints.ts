@@ -1,9 +1,9 @@
 // How messages refer to the installers of `quorate deploy --script`.
 
 import { join } from 'node:path';
+import { membersFolder } from '../dir/layout.js';
 import { command } from '../errors/hints.js';
 import type { Member } from '../plan/plan.js';
-import { membersFolder } from '../workspace/layout.js';
 
 /** The same for all members, so that it is printed once. */
 export const installerHint = (dir: string): string =>

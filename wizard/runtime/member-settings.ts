@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
 import { publicMode } from '#pki';
 import { environmentFile, type Variables } from '#templates';
+import { crlFileName, memberFiles, memberFolder } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { httpsUrl } from '../plan/address.js';
 import { mergeListeners, ownListeners } from '../plan/listeners.js';
@@ -16,7 +17,6 @@ import {
   plannedEtcdVersion,
 } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
-import { crlFileName, memberFiles, memberFolder } from '../workspace/layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** The folders as the member sees them. */

@@ -3,11 +3,11 @@
 
 import { join } from 'node:path';
 import { listSubfolders, peerName, peerNameIn, readCertificates } from '#pki';
+import { memberFiles, memberFolder, membersFolder } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
-import { memberFiles, memberFolder, membersFolder } from '../workspace/layout.js';
 
 /** In lowercase. None if the certificate can't be read. */
 async function readPeerCertificateNames(dir: string, member: string): Promise<readonly string[]> {

@@ -1,11 +1,11 @@
 // The release that the plan chooses for the members.
 
+import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { etcdImage } from '../engine/etcd-versions.js';
 import { usageError } from '../errors/usage.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { type Plan, plannedEtcdVersion } from '../plan/plan.js';
-import type { Session } from '../workspace/session.js';
 
 /** @param repository of an image that Quorate builds */
 export function podImage(plan: Plan, repository: string): string {

@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { planFile } from '../dir/layout.js';
+import { dirOfProcess } from '../dir/pid-files.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { commandOn } from '../errors/hints.js';
 import { isIpAddress } from '../plan/address.js';
 import { hasPeerNetwork, localPorts, type Member, type Plan, peerHostOf } from '../plan/plan.js';
-import { planFile } from '../workspace/layout.js';
-import { dirOfProcess } from '../workspace/pid-files.js';
 import type { MemberFault } from './runtime.js';
 
 // Whether ports of this machine are free for its members. Checked before anything is written.

@@ -2,9 +2,9 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Owner } from '../dir/ownership.js';
+import { mayBeAlive, type ProcessIdentity } from '../dir/process-identity.js';
 import { WizardError } from '../errors/errors.js';
-import type { Owner } from '../workspace/ownership.js';
-import { mayBeAlive, type ProcessIdentity } from '../workspace/process-identity.js';
 
 /** The program of a member. Its settings are in the environment, which holds no secrets. */
 export interface LaunchCommand {

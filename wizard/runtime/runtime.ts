@@ -1,8 +1,8 @@
 import type { Variables } from '#templates';
+import type { DirCopyHeader } from '../dir/dir-copy.js';
+import type { Session } from '../dir/session.js';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { Member, Plan } from '../plan/plan.js';
-import type { DirCopyHeader } from '../workspace/dir-copy.js';
-import type { Session } from '../workspace/session.js';
 import type { RolloutDriver, RolloutRequest } from './driver.js';
 import type { HostDisks } from './host-disks.js';
 import type { HostLayout } from './host-layout.js';

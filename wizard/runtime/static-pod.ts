@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { privateMode } from '#pki';
 import { staticPod } from '#templates';
+import { memberTree } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { usageError } from '../errors/usage.js';
 import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
-import { memberTree } from '../workspace/layout.js';
 import { staticPodSteps } from './host-contents.js';
 import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.js';
 import { hostRuntime } from './hosts/runtime.js';

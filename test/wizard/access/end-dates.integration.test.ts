@@ -3,8 +3,8 @@ import test from 'ava';
 import { enforceEndDates, publishEndDatesFromDir } from '../../../wizard/access/end-dates.js';
 import type { AccessEvent } from '../../../wizard/access/history/events.js';
 import { accessLog } from '../../../wizard/access/history/log.js';
+import { memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { memberFolder, upkeepFiles } from '../../../wizard/workspace/layout.js';
 import { plannedCluster, rootClient } from '../../support/local-cluster.js';
 import { prepared } from '../../support/prepared-cluster.js';
 

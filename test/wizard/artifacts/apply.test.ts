@@ -4,10 +4,10 @@ import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
 import { PkiError } from '#pki';
 import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/artifacts/apply.js';
+import { validatePassword } from '../../../wizard/dir/passwords.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
-import { validatePassword } from '../../../wizard/workspace/passwords.js';
 import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.js';
 import { samplePlan } from '../../support/plans.js';
 

@@ -11,9 +11,9 @@ import { readManagedCertificates } from '../../../wizard/certificates/managed.js
 import { renewManagedCertificates } from '../../../wizard/certificates/renew.js';
 import { updateCrl } from '../../../wizard/certificates/revoking.js';
 import { parseIssueArguments } from '../../../wizard/certificates/single-request.js';
+import { noPassphrases, withDirAuthority } from '../../../wizard/dir/authority.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { noPassphrases, withDirAuthority } from '../../../wizard/workspace/authority.js';
 import { daysAgo } from '../../support/dates.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, runHere } from '../../support/quorate.js';

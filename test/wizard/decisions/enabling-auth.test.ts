@@ -11,8 +11,8 @@ import {
   requireClientCertificates,
   settleAuth,
 } from '../../../wizard/access/enable-auth.js';
+import { fallbackLogin } from '../../../wizard/dir/admin-login.js';
 import { checkApiServerUser } from '../../../wizard/operations/apply/scoped/bootstrap.js';
-import { fallbackLogin } from '../../../wizard/workspace/admin-login.js';
 import { freePort } from '../../support/ports.js';
 import { createPlan, membersAt, prepareDir, serverTls, signal, startStore, userTls } from './fixtures.js';
 

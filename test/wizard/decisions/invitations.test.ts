@@ -7,11 +7,11 @@ import { synchronizePortal } from '../../../wizard/access/records/synchronize.js
 import type { Options } from '../../../wizard/cli/catalogue/options.js';
 import { chooseInvitees } from '../../../wizard/cli/commands/portal/invitees.js';
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
+import { recordAdoptedMembers } from '../../../wizard/dir/adoption.js';
+import { previewPlanEdit } from '../../../wizard/dir/plan-store.js';
 import { checkInvitees } from '../../../wizard/operations/users/invitees.js';
 import type { Plan, Role } from '../../../wizard/plan/plan.js';
 import { addPortal, invite, parseLinkLifetime } from '../../../wizard/portal/invite.js';
-import { recordAdoptedMembers } from '../../../wizard/workspace/adoption.js';
-import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { createContext, createPlan, membersAt, prepareDir, readPlan, run, startStore, writePlan } from './fixtures.js';

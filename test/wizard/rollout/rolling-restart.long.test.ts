@@ -1,10 +1,10 @@
 import test from 'ava';
+import { noPassphrases } from '../../../wizard/dir/authority.js';
+import { previewPlanEdit } from '../../../wizard/dir/plan-store.js';
+import { silentReporter } from '../../../wizard/dir/session.js';
 import { RolloutExecutor } from '../../../wizard/rollout/executor.js';
 import { observeCluster } from '../../../wizard/rollout/observe.js';
 import { LocalDriver } from '../../../wizard/runtime/local/driver.js';
-import { noPassphrases } from '../../../wizard/workspace/authority.js';
-import { previewPlanEdit } from '../../../wizard/workspace/plan-store.js';
-import { silentReporter } from '../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../wizard/workspace.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 

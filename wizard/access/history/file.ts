@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { pathExists, privateMode, readText, replaceFile } from '#pki';
+import { historyFile } from '../../dir/layout.js';
+import { withStateLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
 import { memoizeRecent } from '../../util/cached.js';
 import { parseJson } from '../../util/input.js';
-import { historyFile } from '../../workspace/layout.js';
-import { withStateLock } from '../../workspace/lock.js';
 import {
   type AccessHistory,
   eventSchema,

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { currentUsername, readTextIfPresent } from '#pki';
+import { planFile } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
-import { planFile } from '../../workspace/layout.js';
 import { stampEvents } from '../history/events.js';
 import { openHistoryFile } from '../history/file.js';
 import { type DecisionContext, isPending } from './decisions.js';

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listSubfolders, pathExists } from '#pki';
+import { membersFolder, portalFiles, portalFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
-import { membersFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
 import { readJsonFile } from './json-file.js';
 
 /** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */

@@ -1,8 +1,8 @@
 // The names of removed users that the portal gives to no new user.
 
+import { findNameRisks, type NameRisk } from '../../dir/name-risks.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { findNameRisks, type NameRisk } from '../../workspace/name-risks.js';
 import type { Removal } from './revocations.js';
 import { readRoster } from './roster.js';
 

@@ -1,8 +1,8 @@
 import { type Ledger, recordIssued } from '#pki';
-import { withDirLedger } from '../../workspace/authority.js';
-import { readCompromisedKeys } from '../../workspace/compromised-keys.js';
-import { pkiFolder } from '../../workspace/layout.js';
-import { listCaFolders } from '../../workspace/rotation-stage.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { readCompromisedKeys } from '../../dir/compromised-keys.js';
+import { pkiFolder } from '../../dir/layout.js';
+import { listCaFolders } from '../../dir/rotation-stage.js';
 import { certificateDeviceId, certificateKeyId } from './devices.js';
 import type { IssuedCertificate } from './invitations.js';
 import type { Revocations } from './revocations.js';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type * as z from 'zod';
 import { authorityState, type Ledger, listSubfolders, pathExists, stateOf } from '#pki';
+import { withDirLedger } from '../../dir/authority.js';
+import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.js';
+import { type rosterSchema, rosterSection } from '../../dir/roster-section.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { withDirLedger } from '../../workspace/authority.js';
-import { kitFiles, kitsFolder, pkiFolder } from '../../workspace/layout.js';
-import { type rosterSchema, rosterSection } from '../../workspace/roster-section.js';
 
 // The current and former users of DIR. The plan alone can't distinguish a removed user from one that never existed.
 

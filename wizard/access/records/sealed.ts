@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type * as z from 'zod';
 import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation, rangeOperation } from '#cluster';
 import { readText } from '#pki';
+import { portalFiles } from '../../dir/layout.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { portalFiles } from '../../workspace/layout.js';
 import { type PortalKeyFile, parsePortalKeyFile } from './key-file.js';
 
 // What the portal records in the store is encrypted, and bound to its key. Otherwise users who may write every key could invite

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { StateSection } from '../../dir/state.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { StateSection } from '../../workspace/state.js';
 import { listPortalUserNames, listPortalUsers, savePortalUser } from './people.js';
 import { EncryptedStore, recordKeyId } from './sealed.js';
 

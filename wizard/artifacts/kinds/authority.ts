@@ -11,11 +11,11 @@ import {
   pathExists,
   type Subtree,
 } from '#pki';
+import { nextPkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { pluralize } from '../../util/format.js';
-import { nextPkiFolder } from '../../workspace/layout.js';
 import { type ArtifactKind, artifactPhases, createChange, privateFolderMode } from '../artifact.js';
 import type { ArtifactRunContext } from '../run-context.js';
 

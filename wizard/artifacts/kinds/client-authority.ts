@@ -22,9 +22,9 @@ import {
 import { formatPortalKeyFile, type PortalKeyFile, parsePortalKeyFile } from '../../access/records/key-file.js';
 import { recordKeyOf } from '../../access/records/sealed.js';
 import { rememberRecordKeyMove } from '../../access/records/seals.js';
+import { withDirAuthority, withDirLedgers } from '../../dir/authority.js';
+import { listCaFolders, outgoingCaFolders } from '../../dir/rotation-stage.js';
 import type { PlannedValidity } from '../../plan/validity.js';
-import { withDirAuthority, withDirLedgers } from '../../workspace/authority.js';
-import { listCaFolders, outgoingCaFolders } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, createChange } from '../artifact.js';
 import { changesKeyType, isCompromised, needsNewKey, openIssuer } from '../issuer.js';
 import type { ArtifactRunContext } from '../run-context.js';

@@ -9,10 +9,10 @@ import {
   setMode,
   writeNewFile,
 } from '#pki';
+import { requireReadableCrls } from '../../dir/compromised-keys.js';
+import { generatePassword } from '../../dir/passwords.js';
+import { readAdoptedServerCas } from '../../dir/rotation-stage.js';
 import type { EngineName } from '../../plan/plan.js';
-import { requireReadableCrls } from '../../workspace/compromised-keys.js';
-import { generatePassword } from '../../workspace/passwords.js';
-import { readAdoptedServerCas } from '../../workspace/rotation-stage.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
 import { readCrlSigners, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';

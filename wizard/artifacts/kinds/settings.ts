@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { withSettingsPassword } from '#templates';
-import { readPassword } from '../../workspace/passwords.js';
+import { readPassword } from '../../dir/passwords.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
 
 /** An application's settings. They may contain its password, so no difference is shown. */

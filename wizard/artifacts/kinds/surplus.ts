@@ -1,4 +1,4 @@
-import { moveToRetired } from '../../workspace/set-aside.js';
+import { moveToRetired } from '../../dir/set-aside.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
 
 /** A file or folder that only an earlier plan needed. */

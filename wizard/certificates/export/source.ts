@@ -12,12 +12,12 @@ import {
   profiles,
   readBundle,
 } from '#pki';
+import { issuedFolder, pkiFolder } from '../../dir/layout.js';
+import { trustBundlePath } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
 import { didYouMean } from '../../util/nearest.js';
-import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
-import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import { plannedCertificates } from '../planned.js';
 import { toSafeFileName } from '../typed-names.js';
 import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';

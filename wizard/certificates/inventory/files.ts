@@ -12,14 +12,14 @@ import {
   readText,
 } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { adminFiles } from '../../dir/admin-files.js';
+import { isAdopted } from '../../dir/adoption.js';
+import { pkiFolder, portalFiles, portalFolder } from '../../dir/layout.js';
+import { serverCaFolder } from '../../dir/rotation-stage.js';
 import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { adminFiles } from '../../workspace/admin-files.js';
-import { isAdopted } from '../../workspace/adoption.js';
-import { pkiFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
-import { serverCaFolder } from '../../workspace/rotation-stage.js';
 import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from '../due.js';
 import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../managed.js';
 import { extendCaLine } from '../resign-ca.js';

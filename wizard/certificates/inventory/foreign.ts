@@ -2,12 +2,12 @@
 
 import { parseCertificate } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
-import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
 import { type InventoryContext, type Observation, parseValidity } from '../due.js';
 import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { fetchServedCertificates } from './served.js';

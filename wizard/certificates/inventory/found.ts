@@ -3,12 +3,12 @@
 import { basename, join } from 'node:path';
 import type { Certificate, Ledger, LedgerEntry } from '#pki';
 import { dayMs, haveSameKey, isNonRegularFile, readCertificates } from '#pki';
+import { adminFiles } from '../../dir/admin-files.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { kitUsersOf } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { adminFiles } from '../../workspace/admin-files.js';
 import { findExistingCertificates } from '../ca-history.js';
 import type { InventoryContext, InventoryEntry, Observation } from '../due.js';
 import { parseValidity } from '../due.js';

@@ -2,13 +2,13 @@
 
 import { basename, dirname, join } from 'node:path';
 import { authorityFiles, dayMs, haveSameKey, type Ledger, type LedgerEntry, peerName } from '#pki';
+import { withDirLedgers } from '../../dir/authority.js';
+import { controlPlaneCopiesInUse } from '../../dir/control-plane.js';
+import { issuedFolder, kitsFolder, pkiFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import { apiServerUser } from '../../plan/applications.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { withDirLedgers } from '../../workspace/authority.js';
-import { controlPlaneCopiesInUse } from '../../workspace/control-plane.js';
-import { issuedFolder, kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { dueTime, type InventoryContext, type InventoryEntry, type Observation, parseValidity } from '../due.js';
 import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 import { observeFound } from './found.js';

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { authorityFiles, isSignedBy, readCertificate, readRevocationList } from '#pki';
-import { withDirLedger } from '../../workspace/authority.js';
-import { pkiFolder } from '../../workspace/layout.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { pkiFolder } from '../../dir/layout.js';
 import { type InventoryContext, type InventoryEntry, needsRenewal } from '../due.js';
 import { unobserved } from './unobserved.js';
 

@@ -2,9 +2,9 @@
 
 import { join } from 'node:path';
 import { type Ledger, type LedgerLookup, openLedger, PkiError, readCertificates } from '#pki';
+import { pkiFolder } from '../../dir/layout.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
-import { pkiFolder } from '../../workspace/layout.js';
 import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets, unreadableIssuedFolders } from './subject.js';
 import {
   type VerificationResult,

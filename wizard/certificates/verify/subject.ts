@@ -11,11 +11,11 @@ import {
   peerName,
 } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
+import { pkiFolder } from '../../dir/layout.js';
+import { trustBundlePath } from '../../dir/rotation-stage.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { pkiFolder } from '../../workspace/layout.js';
-import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import { findIssuedCertificatePath, type KeyAndCaPaths, looksLikePath, sourceWithKeyAndCa } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';
 

@@ -11,10 +11,10 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
+import { pkiFolder } from '../../dir/layout.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { pkiFolder } from '../../workspace/layout.js';
 import { inspectCrlCopies } from '../revoking.js';
 import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.js';
 import { withKeyUsageHint } from './repair.js';

@@ -17,6 +17,10 @@ import {
   writeNewFile,
 } from '#pki';
 import { connectToMembers, readAdminTls } from '../../client/client.js';
+import { adoptedFiles } from '../../dir/admin-files.js';
+import { adoptedLogin } from '../../dir/admin-login.js';
+import { kitFiles, stateFile } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -26,10 +30,6 @@ import { keepPasswordInKit } from '../../operations/users/change-password.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { tryRead } from '../../probes/members.js';
 import { quoteValue } from '../../util/format.js';
-import { adoptedFiles } from '../../workspace/admin-files.js';
-import { adoptedLogin } from '../../workspace/admin-login.js';
-import { kitFiles, stateFile } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
 import { reopenWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import type { KitCheck } from '../../access/try-kit.js';
+import { readPassword } from '../../dir/passwords.js';
 import type { KitFolder } from '../../operations/users/kit-folder.js';
-import { readPassword } from '../../workspace/passwords.js';
 import type { Context } from '../command.js';
 import type { Terminal } from '../terminal.js';
 import { openStore } from './store-connection.js';

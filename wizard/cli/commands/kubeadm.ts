@@ -1,11 +1,11 @@
 import { kubeadmVersions } from '#templates';
+import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../dir/control-plane.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { copyToControlPlaneHint, uploadToControlPlane } from '../../operations/kubernetes/bundles.js';
 import { addControlPlane } from '../../operations/kubernetes/control-plane.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../workspace/control-plane.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
+import { kitFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import { usesMlDsa } from '../../plan/ml-dsa-checks.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { findInPath } from '../../util/find-in-path.js';
-import { kitFolder } from '../../workspace/layout.js';
 import type { Context } from '../command.js';
 
 // Suggested next commands.
@@ -62,7 +62,7 @@ export async function suggestUpkeep(
 ): Promise<void> {
   if (started.length < plan.members.length) return;
   const [{ readUpkeepResults }, { hasTimer }] = await Promise.all([
-    import('../../workspace/upkeep-record.js'),
+    import('../../dir/upkeep-record.js'),
     import('../../operations/timer/timer.js'),
   ]);
   if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;

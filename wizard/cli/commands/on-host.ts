@@ -2,13 +2,13 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
+import { planFile } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import {
   defaultHostFolder,
   type HostInstallation,
   readInstallation,
 } from '../../operations/upkeep/on-host/installation.js';
-import { planFile } from '../../workspace/layout.js';
 import type { ConnectionOptions, Context } from '../command.js';
 
 /** The member whose folder `--dir` names, or else the one on this machine. Undefined if DIR has a plan, or endpoints are given. */

@@ -3,9 +3,9 @@
 
 import { join } from 'node:path';
 import { readText } from '#pki';
+import { planFile } from '../../dir/layout.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
-import { planFile } from '../../workspace/layout.js';
 import type { Context } from '../command.js';
 
 export function noteOtherKit({ environment, terminal, dir }: Context, plan: Plan, used: 'kit' | 'dir'): void {

@@ -1,6 +1,7 @@
 // The human-readable output of `quorate status`.
 
 import { quoteShellIfNeeded } from '#templates';
+import { kitsFolder } from '../../dir/layout.js';
 import { type DoctorFinding, groupFindings } from '../../doctor/finding.js';
 import { enginesByName } from '../../engine/engines.js';
 import { command } from '../../errors/hints.js';
@@ -17,7 +18,6 @@ import type { EngineName } from '../../plan/plan.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../util/format.js';
 import { stableNodePath } from '../../util/macos.js';
 import { mainScriptPath } from '../../version.js';
-import { kitsFolder } from '../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Terminal } from '../terminal.js';
 

@@ -1,6 +1,7 @@
 import { privateMode } from '#pki';
 import { buildAccessMatrix } from '../../access/matrix.js';
 import { toUsersAndRoles } from '../../access/users-and-roles.js';
+import { readRestoreHistory } from '../../dir/restore-history.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import { findingJson } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
@@ -12,7 +13,6 @@ import { areOperational, isRenewalDue } from '../../operations/health/report.js'
 import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../operations/health/summary.js';
 import type { HostInstallation } from '../../operations/upkeep/on-host/installation.js';
 import { type Plan, portalUrl } from '../../plan/plan.js';
-import { readRestoreHistory } from '../../workspace/restore-history.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';

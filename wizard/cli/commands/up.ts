@@ -1,11 +1,11 @@
 import { pathExists } from '#pki';
+import { membersWithPidFiles } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { describeOrphans, stopOrphans } from '../../runtime/local/orphans.js';
-import { membersWithPidFiles } from '../../workspace/pid-files.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';

@@ -1,8 +1,8 @@
 // Gets `quorate upkeep` past what would stop other commands: a locked DIR, and another administrator's change.
 
+import { takeLock } from '../../dir/lock.js';
 import { type ExitCode, WizardError } from '../../errors/errors.js';
 import { recordRefusedUpkeep } from '../../operations/upkeep/upkeep.js';
-import { takeLock } from '../../workspace/lock.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { runGuarded } from '../guard.js';

@@ -4,6 +4,16 @@ import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { pkiFolder } from '../../dir/layout.js';
+import { foreignOwner } from '../../dir/ownership.js';
+import {
+  clearUpkeepResults,
+  isUpkeepDue,
+  overdueTasks,
+  readUpkeepResults,
+  type UpkeepResult,
+  type UpkeepResults,
+} from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command, withoutCaller } from '../../errors/hints.js';
 import { storeErrorHint } from '../../errors/store-hints.js';
@@ -31,16 +41,6 @@ import type { HostInstallation } from '../../operations/upkeep/on-host/installat
 import { formatIsoSeconds, runUpkeep, type UpkeepListener } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { pkiFolder } from '../../workspace/layout.js';
-import { foreignOwner } from '../../workspace/ownership.js';
-import {
-  clearUpkeepResults,
-  isUpkeepDue,
-  overdueTasks,
-  readUpkeepResults,
-  type UpkeepResult,
-  type UpkeepResults,
-} from '../../workspace/upkeep-record.js';
 import { openWorkspace } from '../../workspace.js';
 import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';

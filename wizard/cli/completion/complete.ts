@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { shells } from '#templates';
+import { kitsFolder, membersFolder } from '../../dir/layout.js';
 import { keyTypes } from '../../plan/values.js';
-import { kitsFolder, membersFolder } from '../../workspace/layout.js';
 import { commandGroups, commands } from '../catalogue/catalogue.js';
 import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../command.js';
 

@@ -2,12 +2,12 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates/shell';
+import { manifestFolder, planFile } from '../../dir/layout.js';
 import type { NextStep } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { manifestFolder, planFile } from '../../workspace/layout.js';
 import { type Advice, editPlanStep, type Situation, step } from './situation.js';
 
 /** @param advise is called only for a cluster whose members' files Quorate writes */

@@ -2,12 +2,12 @@
 
 import { join } from 'node:path';
 import { readText } from '#pki';
+import { planFile } from '../../dir/layout.js';
+import { readMemberPid } from '../../dir/pid-files.js';
 import type { NextStep } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { planFile } from '../../workspace/layout.js';
-import { readMemberPid } from '../../workspace/pid-files.js';
 
 /** `deployed`: Quorate installed the members over SSH. `systemd`, `static-pod`: it has only written their files. */
 export type Cluster =

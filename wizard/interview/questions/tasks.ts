@@ -1,11 +1,11 @@
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.js';
 import { createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
+import type { RotationStage } from '../../dir/rotation-stage.js';
 import type { Finding } from '../../errors/finding.js';
 import { withMember } from '../../plan/edit-text.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { roleTasks, userTasks } from './access-tasks.js';
 import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
 

@@ -1,10 +1,10 @@
 // Decides what the menu of an existing cluster says, and offers first. Pure.
 
 import { sep } from 'node:path';
+import type { RotationStage } from '../../dir/rotation-stage.js';
 import { type DoctorFinding, explainFinding, groupFindings } from '../../doctor/finding.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
 import { pluralize } from '../../util/format.js';
-import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { commandTask, type MenuTask } from './task.js';
 import { deployTask, recovery, renewal, rotation, startTask } from './tasks.js';
 

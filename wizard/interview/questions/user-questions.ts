@@ -2,10 +2,10 @@
 
 import { newAccessQuestions, rootExistsFinding } from '../../cli/prompts/new-user.js';
 import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
+import { validatePassword } from '../../dir/passwords.js';
 import { applicationNames, applications } from '../../plan/applications.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
-import { validatePassword } from '../../workspace/passwords.js';
 import { accessOf, answeredUsers, isDefaultUser, noUserAnswer, planQuestion } from './answers.js';
 
 const ownApplications = 'app';

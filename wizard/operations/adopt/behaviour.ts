@@ -2,10 +2,10 @@
 
 import { type EtcdClient, hasCode } from '#cluster';
 import { rootSignInProbe } from '../../access/enable-auth.js';
+import { adoptedLogin } from '../../dir/admin-login.js';
 import { command } from '../../errors/hints.js';
 import { isDenial, membersWithoutClientCertificates, type ProbeTarget, probeMembers } from '../../probes/members.js';
 import { isRefuted } from '../../probes/verification.js';
-import { adoptedLogin } from '../../workspace/admin-login.js';
 
 /** `ignored`: etcd does not take its common name for a user. `user`: it signs in, but not as root. */
 export type CertificateLogin = 'root' | 'user' | 'ignored' | 'auth-off';

@@ -5,6 +5,9 @@ import { KeyObject } from 'node:crypto';
 import { type Certificate, isSignedBy, parseCertificates } from '#pki';
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { readAdminTls } from '../../client/client.js';
+import { requireAdoptedCa } from '../../dir/adopted-ca.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { withLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { isAdmitted } from '../../probes/admission.js';
@@ -12,9 +15,6 @@ import { membersWithoutClientCertificates, type ProbeTarget, probeMembers } from
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
 import { quoteValue } from '../../util/format.js';
-import { requireAdoptedCa } from '../../workspace/adopted-ca.js';
-import { withDirLedger } from '../../workspace/authority.js';
-import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { issueTemporaryClient } from './temporary-client.js';
 

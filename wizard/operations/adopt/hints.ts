@@ -1,9 +1,9 @@
 // What to do next with an adopted cluster. Pure.
 
+import type { KnownClient } from '../../dir/adoption.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import type { KnownClient } from '../../workspace/adoption.js';
 
 const maxNames = 10;
 

@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto';
 import { type LedgerEntry, readCertificates } from '#pki';
 import { type Endpoint, tlsHandshake } from '../../client/handshake.js';
+import { isAdopted } from '../../dir/adoption.js';
 import { type Plan, peerEndpoint } from '../../plan/plan.js';
-import { isAdopted } from '../../workspace/adoption.js';
 
 export interface ObservedPort {
   readonly member: string;

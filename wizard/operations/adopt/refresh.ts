@@ -1,12 +1,12 @@
 import { type EtcdClient, formatHexId } from '#cluster';
 import { respondingMembers } from '../../client/maintenance.js';
+import { requireSameCa } from '../../dir/adopted-ca.js';
+import { recordAdoptedMembers } from '../../dir/adoption.js';
+import { withLock } from '../../dir/lock.js';
+import { editPlan } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import { withMember, withoutMember } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
-import { requireSameCa } from '../../workspace/adopted-ca.js';
-import { recordAdoptedMembers } from '../../workspace/adoption.js';
-import { withLock } from '../../workspace/lock.js';
-import { editPlan } from '../../workspace/plan-store.js';
 
 export interface MemberChanges {
   readonly added: readonly string[];

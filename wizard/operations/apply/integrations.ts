@@ -1,13 +1,9 @@
 // The last phase of an apply: what the plan configures outside the cluster.
 
+import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.js';
 import { command } from '../../errors/hints.js';
 import { backupSettings } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
-import {
-  controlPlaneFolder,
-  currentControlPlaneCopy,
-  outdatedControlPlaneHosts,
-} from '../../workspace/control-plane.js';
 import type { Workspace } from '../../workspace.js';
 import type { Change } from '../edits/change.js';
 import { automaticChange, manualChange } from '../edits/change.js';

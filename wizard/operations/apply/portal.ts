@@ -3,12 +3,12 @@
 import { join } from 'node:path';
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
+import { portalFolder } from '../../dir/layout.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
 import { installerHint } from '../../runtime/installer-hints.js';
 import { resolveHost } from '../../runtime/ssh/survey.js';
 import { isOwnHost } from '../../runtime/ssh/this-machine.js';
-import { portalFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import type { Change } from '../edits/change.js';
 import { automaticChange, manualChange } from '../edits/change.js';

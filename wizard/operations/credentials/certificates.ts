@@ -8,13 +8,13 @@ import {
   resolveProfile,
   stateOf,
 } from '#pki';
+import { isAdopted } from '../../dir/adoption.js';
+import { withDirLedger, withDirLedgers } from '../../dir/authority.js';
+import { kitFiles, pkiFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
-import { isAdopted } from '../../workspace/adoption.js';
-import { withDirLedger, withDirLedgers } from '../../workspace/authority.js';
-import { kitFiles, pkiFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 

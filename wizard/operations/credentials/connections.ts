@@ -7,6 +7,7 @@ import { groupByUser } from '../../access/history/grants.js';
 import { accessLog } from '../../access/history/log.js';
 import { readAccess } from '../../access/live.js';
 import { rootTls } from '../../client/versions.js';
+import type { Session } from '../../dir/session.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
 import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
@@ -14,7 +15,6 @@ import { command, renderHint } from '../../errors/hints.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
 import { runsOutsideDir, runtimeFor } from '../../runtime/runtimes.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import type { Session } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
 

@@ -10,7 +10,7 @@ import { type AccessOfUsers, readResultingAccess } from '../../access/resulting.
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
-import { hasAdminFiles } from '../../workspace/admin-files.js';
+import { hasAdminFiles } from '../../dir/admin-files.js';
 import type { Workspace } from '../../workspace.js';
 
 const connectTimeoutMs = 1_000;

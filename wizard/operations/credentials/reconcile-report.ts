@@ -1,9 +1,9 @@
 import type { UsersAtRevision } from '../../access/live.js';
+import { withLock } from '../../dir/lock.js';
 import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
-import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { describeCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { groupByUser } from '../../access/history/grants.js';
+import { kitFiles } from '../../dir/layout.js';
+import type { Session } from '../../dir/session.js';
 import { command } from '../../errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { kitFiles } from '../../workspace/layout.js';
-import type { Session } from '../../workspace/session.js';
 import type { EndedCredentials } from './end.js';
 import { describeCredential, isOpenConnection } from './list.js';
 

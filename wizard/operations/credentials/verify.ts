@@ -3,11 +3,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { readRemovals } from '../../access/records/held-names.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
+import { withLock } from '../../dir/lock.js';
+import type { UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.js';
 import type { Probe } from '../../probes/members.js';
 import { confirmRevocations } from '../../probes/revocations.js';
 import { unverified, type Verification } from '../../probes/verification.js';
-import { withLock } from '../../workspace/lock.js';
-import type { UnconfirmedRevocation } from '../../workspace/unconfirmed-revocations.js';
 import type { Workspace } from '../../workspace.js';
 import type { EndedCredentials } from './end.js';
 

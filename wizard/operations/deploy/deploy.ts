@@ -1,5 +1,8 @@
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
+import { adoptedMembers } from '../../dir/adoption.js';
+import { forgetRun } from '../../dir/has-run.js';
+import { withLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -20,9 +23,6 @@ import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/rem
 import { findDropIns } from '../../runtime/hosts/tree.js';
 import { releaseCallbacks } from '../../runtime/planned-release.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import { adoptedMembers } from '../../workspace/adoption.js';
-import { forgetRun } from '../../workspace/has-run.js';
-import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';

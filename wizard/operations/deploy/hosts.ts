@@ -1,11 +1,11 @@
 // What the wizard and the portal do on hosts, outside of a rollout.
 
+import { withSay } from '../../dir/session.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { Host } from '../../runtime/hosts/host.js';
 import { preflightNewCluster } from '../../runtime/hosts/new-cluster.js';
 import { connectAllOrThrow } from '../../runtime/ssh/connect.js';
-import { withSay } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 
 /** DIR need not exist. @throws WizardError `host-failed`, `host-unfit` */

@@ -1,8 +1,8 @@
 // The steps before and after an installer, for hints.
 
+import { hasRun } from '../../dir/has-run.js';
 import { command } from '../../errors/hints.js';
 import { type Member, plannedEtcdVersion } from '../../plan/plan.js';
-import { hasRun } from '../../workspace/has-run.js';
 import type { Workspace } from '../../workspace.js';
 import { observeLiveMembers } from '../member-state/live.js';
 

@@ -3,6 +3,13 @@
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
 import { updateCrl } from '../../certificates/revoking.js';
+import {
+  type CrlSummary,
+  knownAuthorities,
+  readCrlSummary,
+  serialsNotRevokedInDir,
+} from '../../dir/authority-history.js';
+import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { usersOf } from '../../plan/plan.js';
 import { readInstalledCrl, throwConflicts } from '../../runtime/hosts/conflicts.js';
@@ -11,13 +18,6 @@ import type { IdentifiedHost } from '../../runtime/hosts/generations.js';
 import { identifyHosts, recordGeneration } from '../../runtime/hosts/generations.js';
 import { inheritGenerations } from '../../runtime/hosts/lineage.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import {
-  type CrlSummary,
-  knownAuthorities,
-  readCrlSummary,
-  serialsNotRevokedInDir,
-} from '../../workspace/authority-history.js';
-import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import { supersedeHostDirCopies } from '../sharing/share.js';
 

@@ -3,13 +3,13 @@
 import { join } from 'node:path';
 import { authorityState, certificateKeyType, type KeyType, readCertificates } from '#pki';
 import { hasOwnRoot } from '../../certificates/ca-checks.js';
+import { withDirLedgers } from '../../dir/authority.js';
+import { kitFiles, memberFiles, memberFolder, pkiFolder } from '../../dir/layout.js';
+import { readRotationStage } from '../../dir/rotation-stage.js';
 import { command, renderCommand } from '../../errors/hints.js';
 import { worksWithKey } from '../../plan/cipher-suites.js';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { withDirLedgers } from '../../workspace/authority.js';
-import { kitFiles, memberFiles, memberFolder, pkiFolder } from '../../workspace/layout.js';
-import { readRotationStage } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace.js';
 import type { Change } from './change.js';
 import { manualChange, refusedChange } from './change.js';

@@ -3,12 +3,12 @@
 import { join } from 'node:path';
 import { pathExists, readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
+import { adoptedMembers } from '../../dir/adoption.js';
+import { memberFiles, memberFolder } from '../../dir/layout.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { adoptedMembers } from '../../workspace/adoption.js';
-import { memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf } from '../member-state/live.js';

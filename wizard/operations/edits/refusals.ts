@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { authorityState, listSubfolders } from '#pki';
 import { authorityArtifact } from '../../artifacts/desired.js';
+import { membersFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
@@ -10,7 +11,6 @@ import { peerUrl } from '../../plan/plan.js';
 import type { ClusterIdentity } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { membersFolder, pkiFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers } from '../member-state/live.js';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
 import { precheckKits } from '../../certificates/precheck.js';
+import { readMemberPid, usesOldDirPath } from '../../dir/pid-files.js';
 import { applyLive, type DoctorFinding, doctorAdvisoryFinding, doctorWarningFinding } from '../../doctor/finding.js';
-import { readMemberPid, usesOldDirPath } from '../../workspace/pid-files.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface FileDrift {

@@ -1,12 +1,12 @@
 import type { LiveAccess } from '../../access/drift.js';
 import type { InventoryEntry } from '../../certificates/due.js';
+import type { RotationStage } from '../../dir/rotation-stage.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Hint } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
 import type { PendingChange } from '../../runtime/runtime.js';
-import type { RotationStage } from '../../workspace/rotation-stage.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { OpenConnections } from '../credentials/connections.js';
 import type { FileDrift } from './files.js';

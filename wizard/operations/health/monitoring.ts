@@ -29,16 +29,16 @@ import { issueAdHocCertificate } from '../../certificates/issue-one.js';
 import { type ManagedCertificate, readManagedCertificates } from '../../certificates/managed.js';
 import { renewManagedCertificates } from '../../certificates/renew.js';
 import { parseIssueArguments } from '../../certificates/single-request.js';
+import { openDirAuthority } from '../../dir/authority.js';
+import { issuedFolder, kitFiles } from '../../dir/layout.js';
+import { withDirOwnership } from '../../dir/ownership.js';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command, renderHint, withDir } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
 import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { openDirAuthority } from '../../workspace/authority.js';
-import { issuedFolder, kitFiles } from '../../workspace/layout.js';
-import { withDirOwnership } from '../../workspace/ownership.js';
-import type { Session } from '../../workspace/session.js';
 import { startPortalHint } from './services.js';
 
 // Files for Prometheus and Grafana.

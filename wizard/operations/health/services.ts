@@ -2,6 +2,7 @@
 
 import { PkiError } from '#pki';
 import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
+import type { Session } from '../../dir/session.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.js';
 import { WizardError } from '../../errors/errors.js';
 import { command, type Hint } from '../../errors/hints.js';
@@ -10,7 +11,6 @@ import { hasHostUpkeep, isFilesOnly, portalUrl } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
 import { installerHint } from '../../runtime/installer-hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import type { Session } from '../../workspace/session.js';
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 

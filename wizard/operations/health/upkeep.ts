@@ -1,12 +1,12 @@
 // Backups and other upkeep that fail, or no longer run. Pure.
 
 import { basename } from 'node:path';
+import { upkeepFiles } from '../../dir/layout.js';
 import { type DoctorFinding, doctorInfoFinding, doctorWarningFinding } from '../../doctor/finding.js';
 import { command } from '../../errors/hints.js';
 import { backupSettings } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { escapeInvisible, pluralize } from '../../util/format.js';
-import { upkeepFiles } from '../../workspace/layout.js';
 import { type Health, ifReadable } from './health.js';
 import type { CertificateReport, HostBackupReport, StatusReport } from './report.js';
 

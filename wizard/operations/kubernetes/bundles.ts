@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { changeTimeOf, listFolder } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
-import type { ControlPlaneCopy } from '../../workspace/control-plane.js';
+import type { ControlPlaneCopy } from '../../dir/control-plane.js';
 import {
   controlPlaneCopies,
   controlPlaneFolder,
   currentControlPlaneCopy,
   manualCopyHost,
   outdatedControlPlaneHosts,
-} from '../../workspace/control-plane.js';
-import { kubeadmFolder, manifestFolder } from '../../workspace/layout.js';
+} from '../../dir/control-plane.js';
+import { kubeadmFolder, manifestFolder } from '../../dir/layout.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 
 export function copyToControlPlaneHint(plan: Plan, dir: string): string {

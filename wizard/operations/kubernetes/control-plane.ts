@@ -3,19 +3,19 @@
 import { join } from 'node:path';
 import { ensureFolder, readText } from '#pki';
 import { type KubeadmVersion, kubeadmConfiguration, kubeadmVersions } from '#templates';
-import { WizardError } from '../../errors/errors.js';
-import { apiServerUser } from '../../plan/applications.js';
-import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { asHostError } from '../../runtime/ssh/connect.js';
-import { openRootShell, readHostFiles, writeHostFiles } from '../../runtime/ssh/root-shell.js';
 import {
   controlPlaneFiles,
   controlPlaneFolder,
   recordControlPlaneCopy,
   updateKubeadmFiles,
-} from '../../workspace/control-plane.js';
-import { kubeadmFolder } from '../../workspace/layout.js';
-import type { Session } from '../../workspace/session.js';
+} from '../../dir/control-plane.js';
+import { kubeadmFolder } from '../../dir/layout.js';
+import type { Session } from '../../dir/session.js';
+import { WizardError } from '../../errors/errors.js';
+import { apiServerUser } from '../../plan/applications.js';
+import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { asHostError } from '../../runtime/ssh/connect.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../../runtime/ssh/root-shell.js';
 import type { Workspace } from '../../workspace.js';
 import { type AddedUser, addUsers } from '../users/add.js';
 

@@ -15,11 +15,11 @@ import { requireCa } from '../../artifacts/missing-ca.js';
 import { readKubeadmFiles } from '../../certificates/inventory/foreign.js';
 import { fetchServedCertificates } from '../../certificates/inventory/served.js';
 import { kubeadmProfiles } from '../../certificates/kubeadm-profiles.js';
+import { withDirAuthority } from '../../dir/authority.js';
+import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Member } from '../../plan/plan.js';
 import { openRootShell, writeHostFiles } from '../../runtime/ssh/root-shell.js';
-import { withDirAuthority } from '../../workspace/authority.js';
-import { pkiFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface RenewedHostCertificate {

@@ -1,11 +1,11 @@
 // Members that were added to the plan of a cluster that exists already.
 
+import { editPlan } from '../../dir/plan-store.js';
+import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
 import { withJoiningMember } from '../../plan/edit-text.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { editPlan } from '../../workspace/plan-store.js';
-import { isReplacingData } from '../../workspace/staged-data.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import type { LiveMembers } from './live.js';

@@ -6,12 +6,12 @@ import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
 import type { ApplyStep } from '../../artifacts/apply.js';
+import { manifestFolder, memberFiles } from '../../dir/layout.js';
+import { StateSection } from '../../dir/state.js';
 import { type Member, serviceName } from '../../plan/plan.js';
 import type { RuntimeFile } from '../../runtime/runtime-file.js';
 import { stripComments, stripInitialCluster } from '../../runtime/settings-text.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { manifestFolder, memberFiles } from '../../workspace/layout.js';
-import { StateSection } from '../../workspace/state.js';
 import type { Workspace } from '../../workspace.js';
 
 /** By member: when DIR first had its present settings, in seconds since 1970. */

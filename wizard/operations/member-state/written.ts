@@ -5,10 +5,10 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { listFolder, pathExists, readText, readTextIfPresent } from '#pki';
 import type { Variables } from '#templates';
+import { memberFiles, memberFolder, memberTree } from '../../dir/layout.js';
 import { parseEnvironmentFile } from '../../doctor/settings/sources/systemd-syntax.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import type { Member, RunMode } from '../../plan/plan.js';
-import { memberFiles, memberFolder, memberTree } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface WrittenMember {

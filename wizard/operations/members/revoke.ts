@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, readCertificate, stateOf } from '#pki';
 import { hostAdminUri } from '../../artifacts/members.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
+import { readSparedSerials } from '../../dir/abandoned-hosts.js';
+import { portalFiles, portalFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import { isFilesOnly, rootUserAndRole } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { manualPath } from '../../version.js';
-import { readSparedSerials } from '../../workspace/abandoned-hosts.js';
-import { portalFiles, portalFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 function validCertificates(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {

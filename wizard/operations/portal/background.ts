@@ -7,20 +7,15 @@ import * as z from 'zod';
 import { ensureFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { journalFolderIn } from '../../access/records/journal.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
+import { portalFolder, runFolder } from '../../dir/layout.js';
+import { chownTree, foreignOwner } from '../../dir/ownership.js';
+import { isOnThisMachine, mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.js';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { spawnDetached, stopProcess } from '../../runtime/processes.js';
 import { parseJson } from '../../util/input.js';
 import { mainScriptPath } from '../../version.js';
-import { portalFolder, runFolder } from '../../workspace/layout.js';
-import { chownTree, foreignOwner } from '../../workspace/ownership.js';
-import {
-  isOnThisMachine,
-  mayBeAlive,
-  type ProcessIdentity,
-  processIdentity,
-} from '../../workspace/process-identity.js';
-import type { Session } from '../../workspace/session.js';
 
 type Place = Pick<Session, 'dir' | 'signal'>;
 

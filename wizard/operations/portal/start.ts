@@ -1,13 +1,13 @@
 // Gets the portal running: in the background on this machine, or beside a member.
 
 import { isPortalRunning } from '../../access/records/synchronize.js';
+import { withLock } from '../../dir/lock.js';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
 import { rolloutLines } from '../../rollout/describe.js';
-import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { startPortalUnit } from '../deploy/hosts.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';

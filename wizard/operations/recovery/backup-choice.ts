@@ -4,8 +4,8 @@
 // a restore lowers the revision on purpose.
 
 import type { BackupStamp } from '../../client/backup-stamp.js';
+import type { PastRestore } from '../../dir/restore-history.js';
 import { isInFuture } from '../../util/clock-skew.js';
-import type { PastRestore } from '../../workspace/restore-history.js';
 
 export interface BackupFacts {
   readonly path: string;

@@ -8,12 +8,12 @@ import { ensureFolder, privateMode } from '#pki';
 import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
 import { snapshotTime } from '../../client/snapshot-save.js';
 import { clusterUpkeepPrefix, upkeepPrefix } from '../../client/upkeep-reports.js';
+import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.js';
+import { runFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
 import { successfulResults } from '../../util/concurrent.js';
-import { isForeignAuthority, readClusterAuthorities } from '../../workspace/cluster-authorities.js';
-import { runFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 interface BackupContents {

@@ -8,13 +8,13 @@ import { ensureFolder, pathExists } from '#pki';
 import { backupFolder, listBackupsIn } from '../../client/backup-files.js';
 import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
 import { snapshotTime } from '../../client/snapshot-save.js';
+import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.js';
+import { runFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import type { HostDisks } from '../../runtime/host-disks.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import { isForeignAuthority, readClusterAuthorities } from '../../workspace/cluster-authorities.js';
-import { runFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface ListedBackup {

@@ -9,12 +9,12 @@ import {
   readManagedCertificates,
 } from '../../certificates/managed.js';
 import { renewManagedCertificates } from '../../certificates/renew.js';
+import { withLock } from '../../dir/lock.js';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { validPlan } from '../guard.js';
 

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
+import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
+import { readRestoreRecord } from '../../dir/restore-record.js';
+import { isReplacingData } from '../../dir/staged-data.js';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.js';
 import { type LiveCluster, type MemberState, namesOf, type ObservedCluster } from '../../rollout/recovery/model.js';
 import type { DataFacts } from '../../runtime/data-facts.js';
 import type { MemberDataAccess, MemberFacts } from '../../runtime/driver.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
-import { readRestoreRecord } from '../../workspace/restore-record.js';
-import { isReplacingData } from '../../workspace/staged-data.js';
 import type { Workspace } from '../../workspace.js';
 import { findExpiredCertificates } from './expired.js';
 import { addressOf, findLiveClusters, toListedMember } from './live-clusters.js';

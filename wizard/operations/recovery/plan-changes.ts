@@ -4,6 +4,10 @@ import { join } from 'node:path';
 import { type LedgerEntry, pathExists } from '#pki';
 import { requireIssuable } from '../../certificates/plan-edits.js';
 import { acceptsConnections } from '../../client/health.js';
+import { memberFiles, memberFolder, upkeepFiles } from '../../dir/layout.js';
+import { type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import { membersAwaitingRebuild, rebuildStateSection } from '../../dir/rebuild-record.js';
+import { moveToRetired } from '../../dir/set-aside.js';
 import {
   withJoiningMember,
   withMember,
@@ -13,10 +17,6 @@ import {
 } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import type { Fate } from '../../rollout/recovery/model.js';
-import { memberFiles, memberFolder, upkeepFiles } from '../../workspace/layout.js';
-import { type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import { membersAwaitingRebuild, rebuildStateSection } from '../../workspace/rebuild-record.js';
-import { moveToRetired } from '../../workspace/set-aside.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import { revokeMemberCertificates } from '../members/revoke.js';
 import { inspectMembers } from './observer.js';

@@ -1,5 +1,8 @@
 // observe -> plan -> confirm -> execute, until the cluster is healthy.
 
+import { previewPlanEdit } from '../../dir/plan-store.js';
+import { rebuildStateSection } from '../../dir/rebuild-record.js';
+import { recordRevisionSettled } from '../../dir/restore-record.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { summarizeProblem } from '../../rollout/recovery/describe.js';
@@ -13,9 +16,6 @@ import {
 } from '../../rollout/recovery/model.js';
 import { planRecovery } from '../../rollout/recovery/planner.js';
 import { refusalError } from '../../rollout/recovery/refusals.js';
-import { previewPlanEdit } from '../../workspace/plan-store.js';
-import { rebuildStateSection } from '../../workspace/rebuild-record.js';
-import { recordRevisionSettled } from '../../workspace/restore-record.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import { requireAllMembersPlanned } from '../member-state/unplanned.js';
 import type { MembershipOptions } from '../members/add.js';

@@ -1,8 +1,8 @@
 // `quorate snapshot restore` for the cluster of DIR: decides whether the snapshot replaces data, or becomes the first.
 
 import { basename, join } from 'node:path';
-import { recordClusterAuthorities } from '../../workspace/cluster-authorities.js';
-import { restoredFolder } from '../../workspace/layout.js';
+import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
+import { restoredFolder } from '../../dir/layout.js';
 import type { Workspace } from '../../workspace.js';
 import { requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { applyPlanFiles } from '../plan-files.js';

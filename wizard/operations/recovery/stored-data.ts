@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { readSnapshotMembers, type SnapshotMember, summarizeSnapshot } from '#cluster/snapshots';
 import { ensureFolder, listFolder, privateMode } from '#pki';
+import { runFolder } from '../../dir/layout.js';
+import { mayBeAlive, processIdentity } from '../../dir/process-identity.js';
 import type { StoredData } from '../../rollout/recovery/model.js';
-import { runFolder } from '../../workspace/layout.js';
-import { mayBeAlive, processIdentity } from '../../workspace/process-identity.js';
 import type { Workspace } from '../../workspace.js';
 import { kubernetesPrefix } from '../restore.js';
 

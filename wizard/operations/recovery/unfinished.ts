@@ -1,9 +1,9 @@
+import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
+import { membersAwaitingRebuild } from '../../dir/rebuild-record.js';
+import { readRestoreRecord } from '../../dir/restore-record.js';
+import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
-import { membersAwaitingRebuild } from '../../workspace/rebuild-record.js';
-import { readRestoreRecord } from '../../workspace/restore-record.js';
-import { isReplacingData } from '../../workspace/staged-data.js';
 import type { Workspace } from '../../workspace.js';
 import { describeAbsentMembers } from '../member-state/unplanned.js';
 import { findResponders } from './live-clusters.js';

@@ -7,15 +7,11 @@ import { desiredArtifacts } from '../../artifacts/desired.js';
 import { readSigningCa } from '../../certificates/ca.js';
 import { ledgerEntryName } from '../../certificates/find.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
-import { WizardError } from '../../errors/errors.js';
-import type { NextStep } from '../../errors/hints.js';
-import { resumeRestart } from '../../rollout/deliver.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { withDirLedger } from '../../workspace/authority.js';
-import { controlPlaneCopiesInUse, manualCopyHost } from '../../workspace/control-plane.js';
-import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
-import type { RotationStage } from '../../workspace/rotation-stage.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.js';
+import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
+import type { RotationStage } from '../../dir/rotation-stage.js';
 import {
   clearServerCaMarkers,
   finishCaSwap,
@@ -25,7 +21,11 @@ import {
   rotationReplacesKeys,
   serverCaFolder,
   writeCaMarker,
-} from '../../workspace/rotation-stage.js';
+} from '../../dir/rotation-stage.js';
+import { WizardError } from '../../errors/errors.js';
+import type { NextStep } from '../../errors/hints.js';
+import { resumeRestart } from '../../rollout/deliver.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { probeProfile } from './probe.js';
 import { dropCa, invalidity } from './rotate.js';

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { certificateKeyType, isMlDsa, mlDsaRequirement, readCertificate } from '#pki';
 import { hasPortal, isPortalWithoutKeyMoves } from '../../access/records/synchronize.js';
 import { tlsHandshake } from '../../client/handshake.js';
+import { portalFiles, portalFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { isStopped } from '../../runtime/runtimes.js';
-import { portalFiles, portalFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 /** A portal of an earlier release would stop renewing all kits. */

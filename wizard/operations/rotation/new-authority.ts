@@ -21,12 +21,12 @@ import {
   type SuppliedCa,
 } from '../../certificates/ca.js';
 import { earlyExpiryWarnings, leavingRootWarnings, requireSuccessor } from '../../certificates/ca-checks.js';
+import type { PassphraseSource } from '../../dir/authority.js';
+import { nextPkiFolder, requestedPkiFolder } from '../../dir/layout.js';
+import { moveWithinDir } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import type { PassphraseSource } from '../../workspace/authority.js';
-import { nextPkiFolder, requestedPkiFolder } from '../../workspace/layout.js';
-import { moveWithinDir } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface NewAuthorityOptions {

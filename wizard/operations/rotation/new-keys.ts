@@ -9,9 +9,9 @@ import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext, type ArtifactRunOptions } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/managed.js';
 import { withRootClient } from '../../client/client.js';
+import { issuedFolder, kitFiles, pkiFolder } from '../../dir/layout.js';
+import { generatePassword } from '../../dir/passwords.js';
 import { hasHostUpkeep, type Plan, usersOf } from '../../plan/plan.js';
-import { issuedFolder, kitFiles, pkiFolder } from '../../workspace/layout.js';
-import { generatePassword } from '../../workspace/passwords.js';
 
 // Replaces the secrets that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
 

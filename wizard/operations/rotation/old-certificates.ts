@@ -10,9 +10,9 @@ import {
   readCertificate,
 } from '#pki';
 import { portalFallbackName } from '../../artifacts/portal.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { outgoingCaFolders, rotationReplacesKeys } from '../../dir/rotation-stage.js';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
-import { withDirLedger } from '../../workspace/authority.js';
-import { outgoingCaFolders, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
 
 /** Certificates with a shorter validity are ignored, such as those of probe.ts. */
 const shortLivedMs = 2 * dayMs;

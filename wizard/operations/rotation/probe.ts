@@ -1,12 +1,12 @@
 import { ClusterError } from '#cluster';
 import { type CustomProfile, isSignedBy, profiles } from '#pki';
 import { type Credentials, type Endpoint, tlsHandshake } from '../../client/handshake.js';
+import { type AuthorityContext, withDirAuthority } from '../../dir/authority.js';
+import { readAdoptedServerCas, readTrustBundle } from '../../dir/rotation-stage.js';
+import type { Session } from '../../dir/session.js';
 import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
 import { isAdmitted } from '../../probes/admission.js';
 import { probeTimeoutMs } from '../../probes/members.js';
-import { type AuthorityContext, withDirAuthority } from '../../workspace/authority.js';
-import { readAdoptedServerCas, readTrustBundle } from '../../workspace/rotation-stage.js';
-import type { Session } from '../../workspace/session.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.
 

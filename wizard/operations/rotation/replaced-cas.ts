@@ -7,8 +7,8 @@ import { authorityFiles, type Certificate, haveSameKey, type Ledger, pathExists,
 import { readSigningCa } from '../../certificates/ca.js';
 import { readKnownChains } from '../../certificates/ca-checks.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
-import { withDirLedger } from '../../workspace/authority.js';
-import { pkiFolder } from '../../workspace/layout.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { pkiFolder } from '../../dir/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 /**

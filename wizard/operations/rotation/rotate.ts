@@ -7,12 +7,8 @@ import { requireCa } from '../../artifacts/missing-ca.js';
 import { recordFoundCertificates } from '../../certificates/ca-history.js';
 import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/managed.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { resumeRestart } from '../../rollout/deliver.js';
-import { isStopped } from '../../runtime/runtimes.js';
-import { forgetAdoptedCa } from '../../workspace/adopted-ca.js';
-import { recordClusterAuthorities } from '../../workspace/cluster-authorities.js';
+import { forgetAdoptedCa } from '../../dir/adopted-ca.js';
+import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
 import {
   droppedPkiFolder,
   interimPkiFolder,
@@ -21,8 +17,8 @@ import {
   pkiFolder,
   requestedPkiFolder,
   retiredPkiFolder,
-} from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
+} from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
 import {
   clearServerCaMarkers,
   finishCaSwap,
@@ -36,7 +32,11 @@ import {
   serverCaFolder,
   trustedCaFolders,
   writeCaMarker,
-} from '../../workspace/rotation-stage.js';
+} from '../../dir/rotation-stage.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { resumeRestart } from '../../rollout/deliver.js';
+import { isStopped } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 import { requireKeyTypeSupport } from './key-type.js';
 import { closeOldConnections, requirePeerDomainRolledOut, requireUniformState, waitForReload } from './members.js';

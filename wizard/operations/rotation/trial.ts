@@ -8,10 +8,10 @@ import type { SecureContextOptions } from 'node:tls';
 import { connect, createServer } from 'node:tls';
 import { withTimeout } from '#cluster';
 import { authorityFiles, privateMode } from '#pki';
+import { nextPkiFolder } from '../../dir/layout.js';
+import { readTrustBundle } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { manualPath } from '../../version.js';
-import { nextPkiFolder } from '../../workspace/layout.js';
-import { readTrustBundle } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace.js';
 import { issueProbeCertificate } from './probe.js';
 

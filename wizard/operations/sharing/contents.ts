@@ -5,10 +5,10 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listFolder } from '#pki';
+import { generatedPaths } from '../../dir/gitignore.js';
+import * as layout from '../../dir/layout.js';
+import { StateSection } from '../../dir/state.js';
 import { privateEntries, readEntryContent, type TarEntry } from '../../packaging/tar.js';
-import { generatedPaths } from '../../workspace/gitignore.js';
-import * as layout from '../../workspace/layout.js';
-import { StateSection } from '../../workspace/state.js';
 import { type CopyLineage, copyId } from './copy-lineage.js';
 
 const localOnly: readonly string[] = [

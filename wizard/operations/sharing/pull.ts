@@ -4,12 +4,6 @@ import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isFolder } from '#pki';
-import { WizardError } from '../../errors/errors.js';
-import { unpackStream } from '../../packaging/tar.js';
-import type { Plan } from '../../plan/plan.js';
-import { asHostError } from '../../runtime/ssh/connect.js';
-import { openRootShell } from '../../runtime/ssh/root-shell.js';
-import type { SshTarget } from '../../runtime/ssh/ssh.js';
 import {
   ciphertextOf,
   type DirCopyHeader,
@@ -17,8 +11,14 @@ import {
   fingerprintOf,
   maxDirCopyBytes,
   readDirCopyHeader,
-} from '../../workspace/dir-copy.js';
-import type { Session } from '../../workspace/session.js';
+} from '../../dir/dir-copy.js';
+import type { Session } from '../../dir/session.js';
+import { WizardError } from '../../errors/errors.js';
+import { unpackStream } from '../../packaging/tar.js';
+import type { Plan } from '../../plan/plan.js';
+import { asHostError } from '../../runtime/ssh/connect.js';
+import { openRootShell } from '../../runtime/ssh/root-shell.js';
+import type { SshTarget } from '../../runtime/ssh/ssh.js';
 import { isSameCopy, latestCopies } from './copy-lineage.js';
 
 export interface VerifiedDirCopy {

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { authorityFiles, PkiError, pathExists, type RevocationEntry, readText } from '#pki';
 import { recordedRoster, writeRoster } from '../../access/records/roster.js';
 import { updateCrl } from '../../certificates/revoking.js';
+import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.js';
+import { withDirLedgers } from '../../dir/authority.js';
+import { readCrlSummary } from '../../dir/authority-history.js';
+import { readCompromisedKeys } from '../../dir/compromised-keys.js';
+import { readDirKeyType } from '../../dir/key-type.js';
+import { pkiFolder, planFile } from '../../dir/layout.js';
+import type { Session } from '../../dir/session.js';
+import { readUnconfirmedRevocations, updateUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.js';
 import { parsePlanText } from '../../plan/parse.js';
-import { recordRemovalOfAdoptedUsers } from '../../workspace/adoption.js';
-import { withDirLedgers } from '../../workspace/authority.js';
-import { readCrlSummary } from '../../workspace/authority-history.js';
-import { readCompromisedKeys } from '../../workspace/compromised-keys.js';
-import { readDirKeyType } from '../../workspace/key-type.js';
-import { pkiFolder, planFile } from '../../workspace/layout.js';
-import type { Session } from '../../workspace/session.js';
-import { readUnconfirmedRevocations, updateUnconfirmedRevocations } from '../../workspace/unconfirmed-revocations.js';
 
 interface Revocations {
   readonly entries: ReadonlyMap<string, RevocationEntry>;

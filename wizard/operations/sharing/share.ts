@@ -6,6 +6,17 @@ import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { currentUsername, ensureFolder, privateMode, replaceFile } from '#pki';
 import { backupFolder } from '../../client/backup-files.js';
+import {
+  type DirCopyHeader,
+  ensureSigningKey,
+  fingerprintOf,
+  localCopyPath,
+  readDirCopyHeader,
+  signDirCopy,
+  signingKeyFingerprint,
+} from '../../dir/dir-copy.js';
+import { withLock } from '../../dir/lock.js';
+import type { Session } from '../../dir/session.js';
 import { isRefusedEdit, WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
@@ -16,17 +27,6 @@ import { newFingerprintHint, pullHint } from '../../runtime/hints.js';
 import type { SharedHosts } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { escapeInvisible } from '../../util/format.js';
-import {
-  type DirCopyHeader,
-  ensureSigningKey,
-  fingerprintOf,
-  localCopyPath,
-  readDirCopyHeader,
-  signDirCopy,
-  signingKeyFingerprint,
-} from '../../workspace/dir-copy.js';
-import { withLock } from '../../workspace/lock.js';
-import type { Session } from '../../workspace/session.js';
 import { digestOf, lastDirCopySection, readLastDirCopy, sharedEntries } from './contents.js';
 import { ancestorsAfter, compareCopies, copyId, isSupersededBy } from './copy-lineage.js';
 

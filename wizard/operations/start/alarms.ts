@@ -2,8 +2,8 @@
 
 import type { RaisedAlarm } from '#cluster';
 import { alarmTexts } from '../../client/maintenance.js';
+import type { Session } from '../../dir/session.js';
 import { command } from '../../errors/hints.js';
-import type { Session } from '../../workspace/session.js';
 
 export type Alarms = readonly RaisedAlarm['kind'][];
 

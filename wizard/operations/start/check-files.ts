@@ -4,14 +4,14 @@ import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, pathExists } from '#pki';
 import { plannedCertificates } from '../../certificates/planned.js';
+import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../../dir/layout.js';
+import { ownerHint } from '../../dir/ownership.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { requirePeerDomainApplied } from '../../runtime/peer-domain.js';
-import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../../workspace/layout.js';
-import { ownerHint } from '../../workspace/ownership.js';
 
 function pairsOf(plan: Plan, dir: string): readonly BundlePaths[] {
   const all = plannedCertificates(plan, dir);

@@ -2,13 +2,13 @@
 
 import { withRootClient } from '../../client/client.js';
 import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
+import { waitOptions } from '../../dir/session.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../rollout/rollout.js';
 import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
-import { waitOptions } from '../../workspace/session.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { withoutMembers } from '../member-state/added.js';

@@ -1,5 +1,9 @@
 import { updatePathsAfterDirMove } from '../../artifacts/own-paths.js';
 import { alarmKinds } from '../../client/maintenance.js';
+import { withLock } from '../../dir/lock.js';
+import { readMemberPid, requireLocalPids } from '../../dir/pid-files.js';
+import type { Session } from '../../dir/session.js';
+import { isReplacingData } from '../../dir/staged-data.js';
 import { resumeHint, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
@@ -12,10 +16,6 @@ import { rememberMembers, wasMember } from '../../runtime/local/known-members.js
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { withLock } from '../../workspace/lock.js';
-import { readMemberPid, requireLocalPids } from '../../workspace/pid-files.js';
-import type { Session } from '../../workspace/session.js';
-import { isReplacingData } from '../../workspace/staged-data.js';
 import { openWorkspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';

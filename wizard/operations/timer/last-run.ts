@@ -1,10 +1,10 @@
 // Whether systemd has really run upkeep. It may be unable to, although the same command works in a shell.
 
 import { existsSync } from 'node:fs';
+import type { Session } from '../../dir/session.js';
+import { readUpkeepResults, type UpkeepResults } from '../../dir/upkeep-record.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Plan } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
-import { readUpkeepResults, type UpkeepResults } from '../../workspace/upkeep-record.js';
 import { readServiceState, type ServiceState, serviceStatusCommand, startService, timerUnitName } from './timer.js';
 
 export type TimerRun =

@@ -2,6 +2,7 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import type { Session } from '../../dir/session.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Plan } from '../../plan/plan.js';
 import { collectText } from '../../runtime/ssh/channel.js';
@@ -9,7 +10,6 @@ import { isRefusedLogin } from '../../runtime/ssh/failures.js';
 import { sshArguments } from '../../runtime/ssh/ssh.js';
 import { localChannel, runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Session } from '../../workspace/session.js';
 
 const timeoutMs = 30_000;
 const options = ['BatchMode=yes', 'ControlPath=none', 'ConnectTimeout=10', 'RemoteCommand=none'].flatMap((each) => [

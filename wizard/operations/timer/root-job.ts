@@ -2,9 +2,9 @@
 
 import { lstat, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { planFile } from '../../dir/layout.js';
+import { foreignOwner } from '../../dir/ownership.js';
 import type { Finding } from '../../errors/finding.js';
-import { planFile } from '../../workspace/layout.js';
-import { foreignOwner } from '../../workspace/ownership.js';
 
 const stickyBit = 0o1000;
 

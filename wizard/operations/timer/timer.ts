@@ -6,6 +6,8 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded, upkeepUnits } from '#templates';
+import { pkiFolder, planFile } from '../../dir/layout.js';
+import { foreignOwner } from '../../dir/ownership.js';
 import { WizardError } from '../../errors/errors.js';
 import { commandOn } from '../../errors/hints.js';
 import { executableLinkPath } from '../../packaging/archive.js';
@@ -13,8 +15,6 @@ import { packageRoot } from '../../packaging/contents.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
 import { isProtectedFromJobs, stableNodePath } from '../../util/macos.js';
 import { mainScriptPath } from '../../version.js';
-import { pkiFolder, planFile } from '../../workspace/layout.js';
-import { foreignOwner } from '../../workspace/ownership.js';
 
 // The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
 

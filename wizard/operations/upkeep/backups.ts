@@ -6,13 +6,13 @@ import { ensureFolder } from '#pki';
 import { backupFolder, futureBackupHint, listBackupsIn } from '../../client/backup-files.js';
 import { withRootClient } from '../../client/client.js';
 import { chooseSnapshotSource, saveSnapshot, snapshotName, snapshotTime } from '../../client/snapshot-save.js';
+import { dirCopyFileName, localCopyPath, readDirCopyHeader } from '../../dir/dir-copy.js';
+import type { Session } from '../../dir/session.js';
+import { StateSection } from '../../dir/state.js';
 import { backupRecipients, backupSettings, hasHostUpkeep } from '../../plan/plan.js';
 import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { isInFuture } from '../../util/clock-skew.js';
 import { pluralize } from '../../util/format.js';
-import { dirCopyFileName, localCopyPath, readDirCopyHeader } from '../../workspace/dir-copy.js';
-import type { Session } from '../../workspace/session.js';
-import { StateSection } from '../../workspace/state.js';
 import { copyOffSite, type OffSiteCopyOptions } from './off-site.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 

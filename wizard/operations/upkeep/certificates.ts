@@ -12,11 +12,11 @@ import {
   readManagedCertificates,
 } from '../../certificates/managed.js';
 import { renewManagedCertificates } from '../../certificates/renew.js';
+import { issuedFolder, pkiFolder } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
+import { serverCaFolder } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { hasCluster } from '../../plan/plan.js';
-import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
-import { serverCaFolder } from '../../workspace/rotation-stage.js';
 import { reportExpiry } from './expiry.js';
 import { renewPortalCa } from './portal.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';

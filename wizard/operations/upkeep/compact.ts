@@ -5,10 +5,10 @@ import type { EtcdClient } from '#cluster';
 import { dayMs } from '#pki';
 import { withRootClient } from '../../client/client.js';
 import { compactTo, currentRevision } from '../../client/maintenance.js';
+import type { Session } from '../../dir/session.js';
+import { StateSection } from '../../dir/state.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { isInFuture } from '../../util/clock-skew.js';
-import type { Session } from '../../workspace/session.js';
-import { StateSection } from '../../workspace/state.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
 const markSchema = z.object({ at: z.iso.datetime(), revision: z.int() });

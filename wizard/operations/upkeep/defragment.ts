@@ -1,10 +1,10 @@
 import type { EtcdClient } from '#cluster';
 import { withRootClient } from '../../client/client.js';
 import { alarmKinds, alarmTexts, defragmentSequentially, respondingMembers } from '../../client/maintenance.js';
+import { withLock } from '../../dir/lock.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors/errors.js';
 import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
-import { withLock } from '../../workspace/lock.js';
 import type { UpkeepTask } from './task.js';
 
 /** Clearing an alarm deletes history or data, so that is left to the administrator. @throws WizardError `unhealthy` */

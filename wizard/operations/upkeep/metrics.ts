@@ -1,8 +1,8 @@
 import { Gauge, Registry } from 'prom-client';
 import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
 import { savedBackups } from '../../client/backup-files.js';
+import { overdueTasks } from '../../dir/upkeep-record.js';
 import type { Plan } from '../../plan/plan.js';
-import { overdueTasks } from '../../workspace/upkeep-record.js';
 
 /** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */
 export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {

@@ -5,9 +5,9 @@ import { pipeline } from 'node:stream/promises';
 import { withTimeout } from '#cluster';
 import { privateMode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { foreignOwner, type Owner } from '../../dir/ownership.js';
 import { WizardError } from '../../errors/errors.js';
 import { encryptStream } from '../../packaging/age.js';
-import { foreignOwner, type Owner } from '../../workspace/ownership.js';
 
 export interface OffSiteCopyOptions {
   /** With `{name}` for the name of the file. */

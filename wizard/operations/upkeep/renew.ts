@@ -15,13 +15,13 @@ import {
 } from '../../certificates/managed.js';
 import { renewManagedCertificates } from '../../certificates/renew.js';
 import { findValidWithKey } from '../../certificates/revoking.js';
+import { withDirLedgers } from '../../dir/authority.js';
+import { kitFiles } from '../../dir/layout.js';
 import { usageError } from '../../errors/usage.js';
 import { kitUsersOf, type Member } from '../../plan/plan.js';
 import { probeMembers } from '../../probes/members.js';
 import { kitProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
-import { withDirLedgers } from '../../workspace/authority.js';
-import { kitFiles } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace.js';
 import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.js';
 

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { authorityFiles, type CrlState, pathExists, readCertificate } from '#pki';
 import { dueTime } from '../../certificates/due.js';
 import { inspectCrlCopies, updateCrl } from '../../certificates/revoking.js';
+import { withDirLedgers } from '../../dir/authority.js';
+import { pkiFolder } from '../../dir/layout.js';
 import { isInFuture } from '../../util/clock-skew.js';
-import { withDirLedgers } from '../../workspace/authority.js';
-import { pkiFolder } from '../../workspace/layout.js';
 import type { UpkeepTask } from './task.js';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */

@@ -1,5 +1,4 @@
-import { withDir } from '../../errors/hints.js';
-import type { Session } from '../../workspace/session.js';
+import type { Session } from '../../dir/session.js';
 import {
   readUpkeepResults,
   type UpkeepResult,
@@ -8,7 +7,8 @@ import {
   upkeepTaskNames,
   upkeepTasksOf,
   writeUpkeepResults,
-} from '../../workspace/upkeep-record.js';
+} from '../../dir/upkeep-record.js';
+import { withDir } from '../../errors/hints.js';
 import type { Workspace } from '../../workspace.js';
 import { backupTask } from './backups.js';
 import { renewCertificates } from './certificates.js';

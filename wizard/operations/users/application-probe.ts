@@ -5,13 +5,13 @@ import { withTimeout } from '#cluster';
 import { readText } from '#pki';
 import { applicationFiles } from '../../artifacts/application-kit.js';
 import { fetchPage } from '../../client/pages.js';
+import { kitFiles } from '../../dir/layout.js';
+import { readPassword } from '../../dir/passwords.js';
 import { type ApplicationUser, isGatewayUser } from '../../plan/applications.js';
 import { clientUrl, type User } from '../../plan/plan.js';
 import type { Probe, ProbedMember } from '../../probes/members.js';
 import { kitProbe } from '../../probes/users.js';
 import { confirmed, type Outcome, refuted, unverified } from '../../probes/verification.js';
-import { kitFiles } from '../../workspace/layout.js';
-import { readPassword } from '../../workspace/passwords.js';
 
 const timeoutMs = 5_000;
 

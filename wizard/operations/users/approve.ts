@@ -23,16 +23,16 @@ import {
   subjectValues,
 } from '#pki';
 import { readStoredCsr } from '../../artifacts/kinds/certificate.js';
+import { requireRevocationRecords } from '../../dir/compromised-keys.js';
+import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteIfNeeded, quoteValue } from '../../util/format.js';
-import { requireRevocationRecords } from '../../workspace/compromised-keys.js';
-import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import type { Session } from '../../workspace/session.js';
 import { openWorkspace } from '../../workspace.js';
 import { hasRevokedKit } from '../credentials/certificates.js';
 import { applyPlanFiles } from '../plan-files.js';

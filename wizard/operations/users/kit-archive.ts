@@ -5,11 +5,11 @@ import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { applicationFiles } from '../../artifacts/application-kit.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
+import { kitFiles } from '../../dir/layout.js';
+import { generatePassword } from '../../dir/passwords.js';
 import { WizardError } from '../../errors/errors.js';
 import { applicationNames } from '../../plan/applications.js';
 import { userNameRule } from '../../plan/rules.js';
-import { kitFiles } from '../../workspace/layout.js';
-import { generatePassword } from '../../workspace/passwords.js';
 
 // Packs a client kit into one encrypted file: JSON with the contents of its files, encrypted with age. `age -d` opens it as well.
 

@@ -1,6 +1,7 @@
 // Turns what was asked for a user into their entry in the plan.
 
 import { isDeepStrictEqual } from 'node:util';
+import { isAdopted } from '../../dir/adoption.js';
 import { usageError } from '../../errors/usage.js';
 import { type ApplicationName, applicationNames, applications } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
@@ -8,7 +9,6 @@ import { type Plan, type Role, rootUserAndRole, type User } from '../../plan/pla
 import { rolePresets } from '../../plan/presets.js';
 import { endDatesOf } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
-import { isAdopted } from '../../workspace/adoption.js';
 import type { Workspace } from '../../workspace.js';
 import { observeStore } from '../credentials/observe.js';
 import { invalidAnswerError } from './add.js';

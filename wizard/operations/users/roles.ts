@@ -19,6 +19,8 @@ import {
   subtractPermissions,
   toEffectivePermissions,
 } from '../../client/permissions.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { withoutRole, withPermissions, withRole } from '../../plan/edit-text.js';
@@ -26,8 +28,6 @@ import type { PlanPermission } from '../../plan/permissions.js';
 import { type Access, type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
-import type { Session } from '../../workspace/session.js';
 import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 import { beginHistory } from '../credentials/grants.js';
 import { tryAsRoot } from '../credentials/observe.js';

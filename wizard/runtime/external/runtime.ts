@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { authorityFiles } from '#pki';
+import { pkiFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { Plan } from '../../plan/plan.js';
-import { pkiFolder } from '../../workspace/layout.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
 

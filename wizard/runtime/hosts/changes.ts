@@ -1,9 +1,9 @@
 // Which files differ on a host, and what kind of change each one is. Pure.
 
 import { basename } from 'node:path';
+import { memberFiles, portalFiles, upkeepFiles } from '../../dir/layout.js';
 import type { Engine } from '../../engine/engine.js';
 import type { Member } from '../../plan/plan.js';
-import { memberFiles, portalFiles, upkeepFiles } from '../../workspace/layout.js';
 import { type ChangeScope, type FileChange, missingFile } from '../driver.js';
 import type { HostLayout } from '../host-layout.js';
 import { stripComments, stripInitialCluster } from '../settings-text.js';

@@ -3,19 +3,19 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { escapeInvisible, pluralize } from '../../util/format.js';
 import {
   type CrlSummary,
   type KnownAuthority,
   knownAuthorities,
   readCrlSummary,
   serialsNotRevokedInDir,
-} from '../../workspace/authority-history.js';
-import { crlFileName, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
+} from '../../dir/authority-history.js';
+import { crlFileName, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { escapeInvisible, pluralize } from '../../util/format.js';
 import { newFingerprintHint, pullHint } from '../hints.js';
 import { authorityDigest, type Installation } from './installation.js';
 import { currentLineage } from './lineage.js';

@@ -2,9 +2,9 @@
 
 import { basename } from 'node:path';
 import * as z from 'zod';
+import { memberFiles, portalFiles } from '../../dir/layout.js';
+import { StateSection } from '../../dir/state.js';
 import type { Member } from '../../plan/plan.js';
-import { memberFiles, portalFiles } from '../../workspace/layout.js';
-import { StateSection } from '../../workspace/state.js';
 import type { PendingChange } from '../runtime.js';
 import { stripInitialCluster } from '../settings-text.js';
 import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './changes.js';

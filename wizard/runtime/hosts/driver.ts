@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
+import { adoptedMembers, recordAdoptedMembers } from '../../dir/adoption.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { adoptedMembers, recordAdoptedMembers } from '../../workspace/adoption.js';
 import type {
   HostStep,
   MemberDataAccess,

@@ -1,10 +1,10 @@
 import { buffer } from 'node:stream/consumers';
 import { hostScript } from '#templates';
+import type { Session } from '../../dir/session.js';
 import { engineFor } from '../../engine/engines.js';
 import { type Archive, toArchive } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
-import type { Session } from '../../workspace/session.js';
 import type { RunOptions } from '../ssh/channel.js';
 import type { HostConnection } from '../ssh/connection.js';
 import { connectionTo } from '../ssh/ssh-pool.js';

@@ -2,14 +2,14 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
+import { adoptedMembers } from '../../dir/adoption.js';
+import { replacingDataMarker, restoredFolder } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import { clientUrl, type Member, peerUrl, plannedEtcdVersion, uncertifiedAddresses } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { adoptedMembers } from '../../workspace/adoption.js';
-import { replacingDataMarker, restoredFolder } from '../../workspace/layout.js';
 import type { FileChange, HostState, RolloutRequest } from '../driver.js';
 import { releaseCallbacks } from '../planned-release.js';
 import { asHostError, connectAll } from '../ssh/connect.js';

@@ -5,11 +5,11 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
+import { kitFiles } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
+import { StateSection } from '../../dir/state.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { kitFiles } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
-import { StateSection } from '../../workspace/state.js';
 import { readMemberTree, sha256 } from './tree.js';
 
 export const generationPattern = /^[0-9a-f]{16}$/;

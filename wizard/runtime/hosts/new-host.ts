@@ -1,10 +1,10 @@
 import { stateOf } from '#pki';
 import { withRootClient } from '../../client/client.js';
+import { withDirLedger } from '../../dir/authority.js';
+import { withSay } from '../../dir/session.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
-import { withDirLedger } from '../../workspace/authority.js';
-import { withSay } from '../../workspace/session.js';
 import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
 import { detectConflicts, rejectConflicts } from './conflicts.js';
 import type { HostFacts } from './facts.js';

@@ -1,6 +1,7 @@
 // Checks hosts, and the network between them, before anything is changed.
 
 import { join } from 'node:path';
+import { restoredFolder } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
@@ -17,7 +18,6 @@ import {
   quorumSize,
 } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { restoredFolder } from '../../workspace/layout.js';
 import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, parseHostProbe } from './facts.js';
 import type { Host } from './host.js';

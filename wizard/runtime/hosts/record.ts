@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { currentUsername } from '#pki';
+import { knownAuthorities } from '../../dir/authority-history.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { knownAuthorities } from '../../workspace/authority-history.js';
 import type { Host } from './host.js';
 import { authorityDigest } from './installation.js';
 import type { DirLineage } from './lineage.js';

@@ -1,7 +1,7 @@
+import { recordAdoptedMembers } from '../../dir/adoption.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Member } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { recordAdoptedMembers } from '../../workspace/adoption.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { rejectConflicts } from './conflicts.js';
 import { clearDeployedMembers } from './deployed.js';

@@ -3,11 +3,11 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { adoptedMembers } from '../../dir/adoption.js';
+import { crlFileName, membersFolder, memberTree } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
-import { adoptedMembers } from '../../workspace/adoption.js';
-import { crlFileName, membersFolder, memberTree } from '../../workspace/layout.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
 import { installerHint, installerLine } from '../installer-hints.js';
 import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';

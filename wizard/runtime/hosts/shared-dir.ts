@@ -2,12 +2,12 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { type DirCopyHeader, parseDirCopyHeader } from '../../dir/dir-copy.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { toArchive } from '../../packaging/release.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible } from '../../util/format.js';
-import { type DirCopyHeader, parseDirCopyHeader } from '../../workspace/dir-copy.js';
 import type { SharedHosts } from '../runtime.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { identifyHosts } from './generations.js';

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert';
 import { basename, join } from 'node:path';
+import { restoredFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { restoredFolder } from '../../workspace/layout.js';
 import type { ChangeScope, HostStep } from '../driver.js';
 import { type HostLayout, unitFolder } from '../host-layout.js';
 import { type HostContext, packFiles } from './host.js';

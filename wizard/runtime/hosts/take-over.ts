@@ -3,12 +3,12 @@ import type { MemberInfo } from '#cluster';
 import { isSignedBy, readCertificates, readText } from '#pki';
 import { withRootClient } from '../../client/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
+import { adoptedMembers } from '../../dir/adoption.js';
+import { kitFiles } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasPeerNetwork, type Member, peerEndpoint, peerUrl, rootUserAndRole } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { adoptedMembers } from '../../workspace/adoption.js';
-import { kitFiles } from '../../workspace/layout.js';
 import type { HostContext } from './host.js';
 import type { DeployTarget } from './inspection.js';
 

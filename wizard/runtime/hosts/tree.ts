@@ -4,9 +4,9 @@ import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pathExists } from '#pki';
+import { memberTree } from '../../dir/layout.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { memberTree } from '../../workspace/layout.js';
 import type { HostLayout } from '../host-layout.js';
 
 export interface DeploymentContext {

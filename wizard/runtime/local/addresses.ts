@@ -1,8 +1,8 @@
+import { readMemberPid } from '../../dir/pid-files.js';
 import { WizardError } from '../../errors/errors.js';
 import { isIpAddress, isUnspecified } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { clientUrl, listenAddress, peerListenAddress, peerUrl, quorumSize } from '../../plan/plan.js';
-import { readMemberPid } from '../../workspace/pid-files.js';
 import { probePort } from '../ports.js';
 import { knownAddress } from './known-members.js';
 

@@ -1,11 +1,11 @@
 // An adopted cluster on this machine runs as its owner started it, until its data is moved into DIR.
 
 import { join } from 'node:path';
+import { isAdopted } from '../../dir/adoption.js';
+import { dataFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import { isAdopted } from '../../workspace/adoption.js';
-import { dataFolder } from '../../workspace/layout.js';
 import { wasMember } from './known-members.js';
 
 /** Call it if no member has data. @throws WizardError `member-failed` if that is because they were only adopted */

@@ -1,12 +1,12 @@
 // Finds what would make members fail, before they are started.
 
 import { join } from 'node:path';
+import { dataFolder } from '../../dir/layout.js';
+import type { Session } from '../../dir/session.js';
 import type { DataState } from '../../engine/data-state.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
-import { dataFolder } from '../../workspace/layout.js';
-import type { Session } from '../../workspace/session.js';
 import { checkPorts, portFault } from '../ports.js';
 import type { MemberFault } from '../runtime.js';
 import { refuseUnmovedData } from './adopted.js';

@@ -4,13 +4,13 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists, readTextIfPresent } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
+import { type KnownAuthority, knownAuthorities, serialsNotRevokedInDir } from '../../dir/authority-history.js';
+import { dataFolder, kitFiles, planFile } from '../../dir/layout.js';
+import { dirOfProcess, membersWithPidFiles, readMemberPid } from '../../dir/pid-files.js';
+import { findProcessesByEnv } from '../../dir/process-identity.js';
 import { WizardError } from '../../errors/errors.js';
 import { httpsUrl } from '../../plan/address.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { type KnownAuthority, knownAuthorities, serialsNotRevokedInDir } from '../../workspace/authority-history.js';
-import { dataFolder, kitFiles, planFile } from '../../workspace/layout.js';
-import { dirOfProcess, membersWithPidFiles, readMemberPid } from '../../workspace/pid-files.js';
-import { findProcessesByEnv } from '../../workspace/process-identity.js';
 
 /** The folders that members run from: those in the pid files of DIR, or else those at the plan's addresses. */
 async function runningFrom({ members }: Plan, dir: string): Promise<readonly string[]> {

@@ -4,9 +4,9 @@ import { appendFile, cp, mkdir, rename, rm, truncate } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { LogPatch } from '#cluster/snapshots';
 import { ensureFolder, isFolder, listFolder } from '#pki';
+import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../dir/layout.js';
+import { moveToRetired } from '../../dir/set-aside.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../workspace/layout.js';
-import { moveToRetired } from '../../workspace/set-aside.js';
 import { localDataFolder } from './launch.js';
 
 const isUsedByMember = (name: string): boolean => !/^(retired-.*|restored|lost\+found)$/.test(name);

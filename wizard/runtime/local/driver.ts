@@ -3,14 +3,14 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
+import { restoredFolder, runFolder } from '../../dir/layout.js';
+import { requireLocalPids, usesOldDirPath } from '../../dir/pid-files.js';
+import type { Session } from '../../dir/session.js';
 import { engineFor } from '../../engine/engines.js';
 import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { restoredFolder, runFolder } from '../../workspace/layout.js';
-import { requireLocalPids, usesOldDirPath } from '../../workspace/pid-files.js';
-import type { Session } from '../../workspace/session.js';
 import type {
   ChangeScope,
   HostStep,

@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
 import { readTextIfPresent } from '#pki';
+import { memberFiles, memberFolder } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
-import { memberFiles, memberFolder } from '../../workspace/layout.js';
 
 const settingNames = (plan: Plan, member: Member): string[] => Object.keys(effectiveSettings(plan, member));
 

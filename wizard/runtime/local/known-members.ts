@@ -2,8 +2,8 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import { pathExists } from '#pki';
+import { StateSection } from '../../dir/state.js';
 import { type Member, peerHostOf } from '../../plan/plan.js';
-import { StateSection } from '../../workspace/state.js';
 import { logPath } from './member-log.js';
 
 // Records that a member was part of the running cluster, and its address. Without its data it must not start again under the same

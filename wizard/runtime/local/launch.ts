@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Variables } from '#templates';
+import { memberDataFolder, memberFolder } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { memberDataFolder, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
 import type { LaunchCommand } from '../processes.js';
 

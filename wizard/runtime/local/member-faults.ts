@@ -1,10 +1,10 @@
 import { statfs } from 'node:fs/promises';
+import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../dir/pid-files.js';
+import { startTimeOf } from '../../dir/process-identity.js';
 import { WizardError } from '../../errors/errors.js';
 import { command, completeStoreHint } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
-import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../workspace/pid-files.js';
-import { startTimeOf } from '../../workspace/process-identity.js';
 import { type DataFacts, withFreeSpace } from '../data-facts.js';
 import { upCommandLine } from '../hints.js';
 import { type ExitReason, hostRemedy, meansDiskFailure, meansLostData } from '../log-patterns.js';

@@ -1,6 +1,6 @@
 import { appendFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runFolder } from '../../workspace/layout.js';
+import { runFolder } from '../../dir/layout.js';
 import { type ExitReason, finalError, formatLogLines, plainLine } from '../log-patterns.js';
 
 // Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.

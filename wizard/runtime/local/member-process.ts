@@ -2,10 +2,8 @@ import type { ChildProcess } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureFolder, privateMode } from '#pki';
-import { WizardError } from '../../errors/errors.js';
-import { command, completeStoreHint } from '../../errors/hints.js';
-import { runFolder } from '../../workspace/layout.js';
-import { chownTree, foreignOwner } from '../../workspace/ownership.js';
+import { runFolder } from '../../dir/layout.js';
+import { chownTree, foreignOwner } from '../../dir/ownership.js';
 import {
   membersWithPidFiles,
   recordPid,
@@ -13,8 +11,10 @@ import {
   removePidFiles,
   requireLocalPid,
   requireLocalPids,
-} from '../../workspace/pid-files.js';
-import { processIdentity } from '../../workspace/process-identity.js';
+} from '../../dir/pid-files.js';
+import { processIdentity } from '../../dir/process-identity.js';
+import { WizardError } from '../../errors/errors.js';
+import { command, completeStoreHint } from '../../errors/hints.js';
 import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
 import type { LaunchCommand } from '../processes.js';
 import { spawnDetached, stopProcess } from '../processes.js';

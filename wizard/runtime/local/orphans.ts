@@ -2,9 +2,9 @@
 
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { portalFolder } from '../../workspace/layout.js';
-import { dirOfProcess } from '../../workspace/pid-files.js';
-import { type ProcessIdentity, processIdentity, readProcessEnv } from '../../workspace/process-identity.js';
+import { portalFolder } from '../../dir/layout.js';
+import { dirOfProcess } from '../../dir/pid-files.js';
+import { type ProcessIdentity, processIdentity, readProcessEnv } from '../../dir/process-identity.js';
 import { stopProcess } from '../processes.js';
 
 export interface Orphan {

@@ -5,10 +5,10 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
+import { runFolder } from '../../dir/layout.js';
+import { startTimeOf } from '../../dir/process-identity.js';
 import { engineFor } from '../../engine/engines.js';
 import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
-import { runFolder } from '../../workspace/layout.js';
-import { startTimeOf } from '../../workspace/process-identity.js';
 import type { ChangeScope } from '../driver.js';
 import { localSettings } from './launch.js';
 

@@ -2,12 +2,12 @@
 
 import { lookup } from 'node:dns/promises';
 import { hostScript } from '#templates';
+import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { canonicalHost, isIpAddress } from '../../plan/address.js';
 import { chooseAddresses, type ServerNetwork } from '../../plan/server-addresses.js';
 import type { ServerList, TypedServer } from '../../plan/server-list.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Session } from '../../workspace/session.js';
 import { asHostError, connectAll } from './connect.js';
 import type { HostConnection } from './connection.js';
 import { readFactLines } from './fact-lines.js';

@@ -3,11 +3,11 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { parseCertificates, pathExists } from '#pki';
+import { crlFileName, memberFiles, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import type { Plan } from '../../plan/plan.js';
 import { valueAt } from '../../util/input.js';
-import { crlFileName, memberFiles, pkiFolder } from '../../workspace/layout.js';
 import { detectConflicts } from '../hosts/conflicts.js';
 import { getObjects, kubectlCommand } from '../kubectl/kubectl.js';
 import type { GuardOptions } from '../runtime.js';

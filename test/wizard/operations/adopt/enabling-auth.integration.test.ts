@@ -1,4 +1,4 @@
-import { fallbackLogin } from '../../../../wizard/workspace/admin-login.js';
+import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
 import { shell } from '../../../support/shell.js';
 import { adopted, test } from './adopted.js';
 

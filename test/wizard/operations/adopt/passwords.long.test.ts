@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pendingLogin } from '../../../../wizard/workspace/admin-login.js';
+import { pendingLogin } from '../../../../wizard/dir/admin-login.js';
 import { type HandMadeCluster, rootPassword, thisMachine } from '../../../lifecycle/adopted/hand-made.js';
 import { credentialFlags, etcdctlWithRetries } from '../../../lifecycle/etcdctl.js';
 import { quorate, runHere } from '../../../support/quorate.js';

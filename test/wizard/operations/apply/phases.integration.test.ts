@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import test from 'ava';
+import { noPassphrases } from '../../../../wizard/dir/authority.js';
+import { silentReporter } from '../../../../wizard/dir/session.js';
 import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.js';
 import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.js';
-import { noPassphrases } from '../../../../wizard/workspace/authority.js';
-import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { reopenWorkspace } from '../../../../wizard/workspace.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';

@@ -3,6 +3,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
 import * as z from 'zod';
+import { silentReporter } from '../../../../wizard/dir/session.js';
+import { StateSection } from '../../../../wizard/dir/state.js';
 import { defaultEtcdVersion } from '../../../../wizard/engine/etcd-versions.js';
 import { planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
 import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
@@ -10,8 +12,6 @@ import type { HostFacts } from '../../../../wizard/runtime/hosts/facts.js';
 import type { HostContext } from '../../../../wizard/runtime/hosts/host.js';
 import { createReleaseResolver } from '../../../../wizard/runtime/hosts/inspection.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
-import { silentReporter } from '../../../../wizard/workspace/session.js';
-import { StateSection } from '../../../../wizard/workspace/state.js';
 import { temporaryFolder } from '../../../support/folders.js';
 
 const emptyHost: Partial<HostFacts> = { architecture: 'x86_64', data: [] };

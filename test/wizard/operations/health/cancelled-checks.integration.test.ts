@@ -3,11 +3,11 @@ import { testKit } from '../../../../wizard/access/try-kit.js';
 import { withRootClient } from '../../../../wizard/client/client.js';
 import { requestHealth, tlsHandshake } from '../../../../wizard/client/handshake.js';
 import { checkQuorumWithout, findLeader } from '../../../../wizard/client/membership.js';
+import { noPassphrases } from '../../../../wizard/dir/authority.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
+import { silentReporter } from '../../../../wizard/dir/session.js';
 import { asCancelled } from '../../../../wizard/errors/errors.js';
 import { chooseBackup } from '../../../../wizard/operations/recovery/backup.js';
-import { noPassphrases } from '../../../../wizard/workspace/authority.js';
-import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
-import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../../wizard/workspace.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 

@@ -2,13 +2,13 @@
 
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { noPassphrases } from '../../../../wizard/dir/authority.js';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { problemLines, suggestTasks } from '../../../../wizard/interview/questions/unfinished.js';
 import type { Health } from '../../../../wizard/operations/health/health.js';
 import { observeHealth } from '../../../../wizard/operations/health/observe.js';
 import { findProblems } from '../../../../wizard/operations/health/problems.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { noPassphrases } from '../../../../wizard/workspace/authority.js';
 import { openWorkspace } from '../../../../wizard/workspace.js';
 import type { TestCluster } from '../../../support/local-cluster.js';
 

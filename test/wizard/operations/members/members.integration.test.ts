@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { memberFolder } from '../../../../wizard/workspace/layout.js';
+import { memberFolder } from '../../../../wizard/dir/layout.js';
 import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
+import { recordAbandonedHosts } from '../../../../wizard/dir/abandoned-hosts.js';
+import { noPassphrases } from '../../../../wizard/dir/authority.js';
+import { memberFolder } from '../../../../wizard/dir/layout.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
+import { silentReporter } from '../../../../wizard/dir/session.js';
 import { revokeMemberKeys } from '../../../../wizard/operations/recovery/plan-changes.js';
-import { recordAbandonedHosts } from '../../../../wizard/workspace/abandoned-hosts.js';
-import { noPassphrases } from '../../../../wizard/workspace/authority.js';
-import { memberFolder } from '../../../../wizard/workspace/layout.js';
-import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
-import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../../wizard/workspace.js';
 import { startEtcd } from '../../../support/etcd.js';
 import { prepared } from '../../../support/prepared-cluster.js';

@@ -4,9 +4,9 @@ import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { dayMs } from '#pki';
 import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
+import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.js';
+import { recordRestoredCluster } from '../../../../wizard/dir/restore-history.js';
 import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.js';
-import { authorityKeyId } from '../../../../wizard/workspace/cluster-authorities.js';
-import { recordRestoredCluster } from '../../../../wizard/workspace/restore-history.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';

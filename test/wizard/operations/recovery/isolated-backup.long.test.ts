@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dayMs } from '#pki';
+import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.js';
 import { backUpOnHost, goodBackup } from '../../../../wizard/operations/upkeep/on-host/backup.js';
-import { authorityKeyId } from '../../../../wizard/workspace/cluster-authorities.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { findProcessesByEnv } from '../../../../wizard/workspace/process-identity.js';
+import { findProcessesByEnv } from '../../../../wizard/dir/process-identity.js';
 import { appliedCluster, isAlive } from '../../../support/local-cluster.js';
 import { quorate } from '../../../support/quorate.js';
 

@@ -1,8 +1,8 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { defaultKeyType } from '#pki';
+import { readProcessEnv } from '../../../../wizard/dir/process-identity.js';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
-import { readProcessEnv } from '../../../../wizard/workspace/process-identity.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
 import { eventually } from '../../../support/wait.js';

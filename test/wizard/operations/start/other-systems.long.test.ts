@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
+import { portalFiles, portalFolder } from '../../../../wizard/dir/layout.js';
 import { stableNodePath } from '../../../../wizard/util/macos.js';
-import { portalFiles, portalFolder } from '../../../../wizard/workspace/layout.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, isAlive, plannedCluster, rootClient } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { type BackupStamp, nextBackupStamp } from '../../../../wizard/client/backup-stamp.js';
+import type { PastRestore } from '../../../../wizard/dir/restore-history.js';
 import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.js';
-import type { PastRestore } from '../../../../wizard/workspace/restore-history.js';
 import { fc } from '../../../support/fast-check.js';
 
 const now = new Date(1000);

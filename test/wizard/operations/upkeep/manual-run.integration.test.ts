@@ -1,5 +1,5 @@
+import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
 import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.js';
-import { previewPlanEdit } from '../../../../wizard/workspace/plan-store.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { main } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { generateIdentity } from 'age-encryption';
 import test from 'ava';
-import { takeLock } from '../../../../wizard/workspace/lock.js';
+import { takeLock } from '../../../../wizard/dir/lock.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';

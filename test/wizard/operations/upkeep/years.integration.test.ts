@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { readManagedCertificates } from '../../../../wizard/certificates/managed.js';
 import { updateCrl } from '../../../../wizard/certificates/revoking.js';
+import { noPassphrases, withDirLedger } from '../../../../wizard/dir/authority.js';
+import { silentReporter } from '../../../../wizard/dir/session.js';
 import { renewCertificates } from '../../../../wizard/operations/upkeep/certificates.js';
 import { renewCrl } from '../../../../wizard/operations/upkeep/revocations.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { noPassphrases, withDirLedger } from '../../../../wizard/workspace/authority.js';
-import { silentReporter } from '../../../../wizard/workspace/session.js';
 import { openWorkspace } from '../../../../wizard/workspace.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 

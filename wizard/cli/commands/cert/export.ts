@@ -22,9 +22,9 @@ import {
   resolveSourceByPath,
 } from '../../../certificates/export/source.js';
 import { writeExport } from '../../../certificates/export/write.js';
+import { kitFiles } from '../../../dir/layout.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { clientUrl, kitUsersOf } from '../../../plan/plan.js';
-import { kitFiles } from '../../../workspace/layout.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readSecret } from '../../secret-input.js';

@@ -13,11 +13,11 @@ import { syncPortalRecordsInDir } from '../../../access/records/administration.j
 import { formatWarnings, type InventoryEntry } from '../../../certificates/due.js';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import { findSuccessors } from '../../../certificates/successors.js';
+import { withDirLedgers } from '../../../dir/authority.js';
 import type { Finding } from '../../../errors/finding.js';
 import { unknownChoiceFinding, usageErrorFromFindings } from '../../../errors/usage.js';
 import type { Plan } from '../../../plan/plan.js';
 import { pluralize } from '../../../util/format.js';
-import { withDirLedgers } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { TableCell } from '../../terminal.js';

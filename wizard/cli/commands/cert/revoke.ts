@@ -1,6 +1,7 @@
 import { type CrlState, type LedgerEntry, leafDaysMax, type RevocationReason, revocationReasons } from '#pki';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import { inspectCrlCopies, type MemberCrlCopy, updateCrl } from '../../../certificates/revoking.js';
+import { withDirLedgers } from '../../../dir/authority.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../errors/usage.js';
@@ -14,7 +15,6 @@ import { endCredentials } from '../../../operations/credentials/end.js';
 import type { Credential } from '../../../operations/credentials/list.js';
 import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { verificationsJson } from '../../../probes/verification.js';
-import { withDirLedgers } from '../../../workspace/authority.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';

@@ -1,4 +1,12 @@
 import { syncPortalRecords } from '../../../access/records/administration.js';
+import { droppedPkiFolder, pkiFolder } from '../../../dir/layout.js';
+import {
+  hasCaMarker,
+  type RotationStage,
+  readRotationStage,
+  rotationReplacesKeys,
+  serverCaFolder,
+} from '../../../dir/rotation-stage.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -6,14 +14,6 @@ import { requireNoMissingUsers } from '../../../operations/credentials/missing-u
 import { cancelCaRotation } from '../../../operations/rotation/cancel.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
-import { droppedPkiFolder, pkiFolder } from '../../../workspace/layout.js';
-import {
-  hasCaMarker,
-  type RotationStage,
-  readRotationStage,
-  rotationReplacesKeys,
-  serverCaFolder,
-} from '../../../workspace/rotation-stage.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';

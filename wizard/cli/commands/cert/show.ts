@@ -12,10 +12,10 @@ import {
 } from '#pki';
 import { looksLikePath } from '../../../certificates/export/source.js';
 import { findCertificatePem, findLedgerEntries, ledgerEntryName } from '../../../certificates/find.js';
+import { withDirLedgers } from '../../../dir/authority.js';
+import { pkiFolder } from '../../../dir/layout.js';
 import { WizardError } from '../../../errors/errors.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
-import { withDirLedgers } from '../../../workspace/authority.js';
-import { pkiFolder } from '../../../workspace/layout.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Terminal } from '../../terminal.js';

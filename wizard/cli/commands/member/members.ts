@@ -1,4 +1,5 @@
 import { formatHexId } from '#cluster';
+import { hasRestoredAccess } from '../../../dir/restore-record.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -15,7 +16,6 @@ import { hasHostUpkeep, isFilesOnly, kitUsersOf, type Plan } from '../../../plan
 import { memberNameRule } from '../../../plan/rules.js';
 import { hostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { hasRestoredAccess } from '../../../workspace/restore-record.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';

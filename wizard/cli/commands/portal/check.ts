@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { readText, readTextIfPresent } from '#pki';
 import { rolesOfGroups } from '../../../access/records/people.js';
+import { portalFiles, portalFolder, providerCaFile } from '../../../dir/layout.js';
 import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import type { Plan, SignInSettings } from '../../../plan/plan.js';
@@ -19,7 +20,6 @@ import {
 import { OidcProvider } from '../../../portal/enrolment/sign-in/provider.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import { manualPath } from '../../../version.js';
-import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';

@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning } from '../../../access/records/synchronize.js';
 import { describeRole, type UserAccess } from '../../../access/resulting.js';
+import { portalFolder } from '../../../dir/layout.js';
+import { previewPlanEdit } from '../../../dir/plan-store.js';
 import { command, renderHint } from '../../../errors/hints.js';
 import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
@@ -20,8 +22,6 @@ import {
   parseLinkLifetime,
 } from '../../../portal/invite.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
-import { portalFolder } from '../../../workspace/layout.js';
-import { previewPlanEdit } from '../../../workspace/plan-store.js';
 import { openWorkspace, reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';

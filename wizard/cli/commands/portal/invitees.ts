@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
+import { previewPlanEdit } from '../../../dir/plan-store.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -10,7 +11,6 @@ import type { Invitee } from '../../../operations/users/invitees.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
-import { previewPlanEdit } from '../../../workspace/plan-store.js';
 import type { Options } from '../../catalogue/options.js';
 import { portalCommands } from '../../catalogue/portal.js';
 import type { Context } from '../../command.js';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { journalFolderIn } from '../../../access/records/journal.js';
+import { portalFolder } from '../../../dir/layout.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalPlacementAdvice } from '../../../operations/portal/placement.js';
 import type { Plan } from '../../../plan/plan.js';
 import { Portal } from '../../../portal/server/portal.js';
 import { servePortal } from '../../../portal/server/server.js';
-import { portalFolder } from '../../../workspace/layout.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { abortOnSignals, untilAborted } from '../end-signal.js';

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { verifyWrites } from '../../../client/verify-writes.js';
+import { waitOptions } from '../../../dir/session.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -14,7 +15,6 @@ import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { waitOptions } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.js';

@@ -12,13 +12,13 @@ import {
 } from '#pki';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
 import { testKit } from '../../../access/try-kit.js';
+import { kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { packedKitFolderName } from '../../../operations/portal/kit-name.js';
 import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
 import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../util/format.js';
-import { kitFolder } from '../../../workspace/layout.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readSecret } from '../../secret-input.js';

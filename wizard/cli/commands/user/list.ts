@@ -5,14 +5,14 @@ import type { InvitationWithId, IssuedCertificate } from '../../../access/record
 import { readPortalUsers } from '../../../access/records/synchronize.js';
 import { hostAdminUri } from '../../../artifacts/members.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
+import { currentAdoptedUsers } from '../../../dir/adoption.js';
+import { withDirLedger } from '../../../dir/authority.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { namesWithPassword } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
-import { currentAdoptedUsers } from '../../../workspace/adoption.js';
-import { withDirLedger } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readWorkspace } from '../plan-file.js';

@@ -1,6 +1,7 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
+import { kitFiles, kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -9,7 +10,6 @@ import { requireUser } from '../../../operations/users/add.js';
 import { verifyKeyPossession } from '../../../operations/users/approve.js';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../portal/client/reload.js';
 import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/renew.js';
-import { kitFiles, kitFolder } from '../../../workspace/layout.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { runGuarded } from '../../guard.js';

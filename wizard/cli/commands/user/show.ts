@@ -4,6 +4,7 @@ import { formatPermissions } from '../../../access/format-keys.js';
 import { accessLog } from '../../../access/history/log.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
 import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
+import { withDirLedger } from '../../../dir/authority.js';
 import { command } from '../../../errors/hints.js';
 import {
   acceptedCertificates,
@@ -17,7 +18,6 @@ import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import { probeRevocations } from '../../../probes/revocations.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
-import { withDirLedger } from '../../../workspace/authority.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readWorkspace } from '../plan-file.js';

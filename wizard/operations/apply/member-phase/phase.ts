@@ -2,12 +2,12 @@
 
 import type { LiveAccess } from '../../../access/drift.js';
 import type { ApplyStep } from '../../../artifacts/apply.js';
+import { memberTree } from '../../../dir/layout.js';
 import type { WizardError } from '../../../errors/errors.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
 import { quorumSize } from '../../../plan/plan.js';
 import type { Verification } from '../../../probes/verification.js';
-import { memberTree } from '../../../workspace/layout.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';

@@ -1,12 +1,12 @@
 // `quorate up`: the phases for local members and for access, on the files that DIR has.
 
+import { gitExposureWarning, protectFromGit } from '../../../dir/gitignore.js';
+import type { Session } from '../../../dir/session.js';
 import type { Plan } from '../../../plan/plan.js';
 import type { StartedMember } from '../../../runtime/local/member-process.js';
 import { stopAllMembers } from '../../../runtime/local/member-process.js';
 import { describeOrphans, findOrphans } from '../../../runtime/local/orphans.js';
 import type { MemberFault } from '../../../runtime/runtime.js';
-import { gitExposureWarning, protectFromGit } from '../../../workspace/gitignore.js';
-import type { Session } from '../../../workspace/session.js';
 import type { Workspace } from '../../../workspace.js';
 import { warnOfMissingUsers } from '../../credentials/missing-users.js';
 import { printPendingAccess } from '../../credentials/pending-access.js';

@@ -7,11 +7,11 @@ import * as z from 'zod';
 import { type EtcdClient, formatHexId, type MemberStatus } from '#cluster';
 import { ensureFolder, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { nextBackupStamp, readBackupStamp, writeBackupStamp } from '../../../client/backup-stamp.js';
+import { StateSection } from '../../../dir/state.js';
 import { WizardError } from '../../../errors/errors.js';
 import { backupIndexPath, backupIndexSchema, backupRevisionsSchema } from '../../../runtime/host-upkeep.js';
 import { formatMegabytes } from '../../../util/format.js';
 import { parseJson } from '../../../util/input.js';
-import { StateSection } from '../../../workspace/state.js';
 import { type BackupContext, saveAndPruneBackups, uploadBackup, usableBackups } from '../backups.js';
 import { type BackupState, nextBackupStep } from './backup-schedule.js';
 

@@ -3,13 +3,13 @@
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { type Certificate, isSignedBy, pathExists, readCertificate, readCertificates, readTextIfPresent } from '#pki';
+import { authorityKeyId } from '../../../dir/cluster-authorities.js';
+import { memberFiles, upkeepFiles } from '../../../dir/layout.js';
 import { WizardError } from '../../../errors/errors.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../../plan/address.js';
 import type { EngineName } from '../../../plan/plan.js';
 import { type HostUpkeepSettings, hostUpkeepSchema } from '../../../runtime/host-upkeep.js';
 import { parseJson } from '../../../util/input.js';
-import { authorityKeyId } from '../../../workspace/cluster-authorities.js';
-import { memberFiles, upkeepFiles } from '../../../workspace/layout.js';
 
 export const defaultHostFolder = '/etc/quorate';
 

@@ -30,12 +30,12 @@ import {
   type UpkeepReport,
   writeUpkeepReport,
 } from '../../../client/upkeep-reports.js';
+import type { Session } from '../../../dir/session.js';
 import { otherEndpoints } from '../../../doctor/members.js';
 import { isFragmented } from '../../../doctor/metrics.js';
 import type { HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { successfulResults } from '../../../util/concurrent.js';
 import { formatMegabytes } from '../../../util/format.js';
-import type { Session } from '../../../workspace/session.js';
 import { uploadDirCopy } from '../backups.js';
 import { compactOldHistory } from '../compact.js';
 import { failOnAlarm } from '../defragment.js';

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { authorityFiles } from '#pki';
-import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/workspace/dir-copy.js';
+import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';

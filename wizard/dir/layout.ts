@@ -7,7 +7,7 @@ export const planFile = 'quorate.yaml';
 export const stateFile = 'state.json';
 export const pkiFolder = 'pki';
 
-/** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/workspace/rotation-stage.ts. */
+/** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/dir/rotation-stage.ts. */
 export const nextPkiFolder = 'pki-next';
 export const oldPkiFolder = 'pki-old';
 /** The new CA of a rotation that was restarted with `--new-keys`. It is dropped together with the old one. */

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import * as z from 'zod';
-import { migrateState, StateSection } from '../../../wizard/workspace/state.js';
+import { migrateState, StateSection } from '../../../wizard/dir/state.js';
 import { temporaryFolder } from '../../support/folders.js';
 
 const users = new StateSection('users', z.array(z.string()));

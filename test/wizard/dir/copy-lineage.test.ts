@@ -1,5 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
+import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.js';
 import {
   ancestorsAfter,
   type CopyLineage,
@@ -8,7 +9,6 @@ import {
   isSupersededBy,
   latestCopies,
 } from '../../../wizard/operations/sharing/copy-lineage.js';
-import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/workspace/dir-copy.js';
 import { fc } from '../../support/fast-check.js';
 
 const childOf = (parent: CopyLineage, digest: string) => ({
