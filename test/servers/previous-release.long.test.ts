@@ -161,41 +161,47 @@ for (const engine of enginesOr('etcd'))
     await bob('doctor');
   });
 
-for (const engine of enginesOr('included'))
-  whenLarge(onServers).serial(`0.3.0 with users upgrades under load: ${engine}`, async (t) => {
-    const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
-    const [h1] = hosts.servers;
-    await appendFile(
-      join(dir, 'quorate.yaml'),
-      `upkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\n`,
-    );
-    const programOf = (host: Server, unit: string): Promise<string> =>
-      host.run(`readlink /proc/$(systemctl show --value -p MainPID ${unit})/exe`);
+const upgrades = [
+  ['0.3.0', whenLarge(onServers)],
+  ['0.5.0', onServers],
+] as const;
 
-    await install(t, booted, machine, await releasedMain('0.3.0'));
-    await quorate(engine === 'etcd' ? 'deploy --yes --etcd etcd' : 'deploy --yes');
-    await onboard('invited');
-    for (const name of ['added', 'removed']) {
-      await quorate(`user add ${name} --role writer --yes`);
-      await machine.run(`cp -r quorate/users/${name} .`);
-    }
-    await quorate('user remove removed --yes');
-    t.regex(await programOf(h1, 'quorate-portal'), /\/0\.3\.0-/);
+for (const [release, tests] of upgrades)
+  for (const engine of ['included', 'etcd'])
+    tests.serial(`${release} with users upgrades under load: ${engine}`, async (t) => {
+      const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
+      const [h1] = hosts.servers;
+      await appendFile(
+        join(dir, 'quorate.yaml'),
+        `upkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\n`,
+      );
+      const programOf = (host: Server, unit: string): Promise<string> =>
+        host.run(`readlink /proc/$(systemctl show --value -p MainPID ${unit})/exe`);
 
-    await install(t, booted, machine, main);
-    await underLoad(t, hosts, dir, async () => {
-      await quorate('status');
-      t.regex(await quorate('apply --live --yes'), /demo matches its plan/);
-      await quorate('user renew invited');
-      await onboard('newcomer');
+      await install(t, booted, machine, await releasedMain(release));
+      await quorate(engine === 'etcd' ? 'deploy --yes --etcd etcd' : 'deploy --yes');
+      await onboard('invited');
+      for (const name of ['added', 'removed']) {
+        await quorate(`user add ${name} --role writer --yes`);
+        await machine.run(`cp -r quorate/users/${name} .`);
+      }
+      await quorate('user remove removed --yes');
+      t.true((await programOf(h1, 'quorate-portal')).includes(`/${release}-`));
+
+      await install(t, booted, machine, main);
+      await underLoad(t, hosts, dir, async () => {
+        await quorate('status');
+        t.regex(await quorate('apply --live --yes'), /demo matches its plan/);
+        await quorate('user renew invited');
+        await onboard('newcomer');
+      });
+
+      const programs = [await programOf(h1, 'quorate-portal')];
+      if (engine === 'included') for (const host of hosts.servers) programs.push(await programOf(host, 'quorate'));
+      for (const program of programs) t.true(program.includes(`/${version()}-`), program);
+      for (const name of ['invited', 'added', 'newcomer']) t.is(await putAs(name), 'OK\n', name);
+      t.is(await putAs('removed'), 'rejected\n');
     });
-
-    const programs = [await programOf(h1, 'quorate-portal')];
-    if (engine === 'included') for (const host of hosts.servers) programs.push(await programOf(host, 'quorate'));
-    for (const program of programs) t.true(program.includes(`/${version()}-`), program);
-    for (const name of ['invited', 'added', 'newcomer']) t.is(await putAs(name), 'OK\n', name);
-    t.is(await putAs('removed'), 'rejected\n');
-  });
 
 for (const engine of enginesOr('etcd'))
   onServers.serial(`0.4.0 with an application and an invited user moves to P-384 under load: ${engine}`, async (t) => {
