@@ -20,6 +20,7 @@ type BacklogParts = Pick<DriverDependencies, 'raft' | 'clock' | 'awaited' | 'awa
 export class ProposalBacklog {
   readonly #parts: BacklogParts;
   readonly #windowBytes: number;
+  readonly #uncommittedBytesMax: number;
   readonly #applyWindow: ApplyWindow;
   #isWindowFull = false;
   #commands: readonly Proposal[] = [];
@@ -28,10 +29,11 @@ export class ProposalBacklog {
   /** The last command that raft has accepted in each term. */
   readonly #lastOfTerm = new Map<Term, ProposalId>();
 
-  constructor(parts: BacklogParts, { windowBytes, tickMs }: DriverOptions) {
+  constructor(parts: BacklogParts, { windowBytes, uncommittedBytesMax, tickMs }: DriverOptions) {
     this.#applyWindow = new ApplyWindow(tickMs);
     this.#parts = parts;
     this.#windowBytes = windowBytes;
+    this.#uncommittedBytesMax = uncommittedBytesMax;
   }
 
   /** Whether commands wait until earlier ones are applied. */
@@ -98,7 +100,9 @@ export class ProposalBacklog {
     }
     this.#isWindowFull = proposedBytes >= bytesMax;
     this.#commands = waiting;
-    if (proposedBytes >= this.#forwardedBytesMax) this.#refuseOverdue();
+    if (!this.#isWindowFull) return;
+    this.#refuseOverdue(proposedBytes >= this.#forwardedBytesMax ? 'forwardBy' : 'proposeBy');
+    if (this.#parts.raft.role === 'leader') this.#refuseSurplus();
   }
 
   get #forwardedBytesMax(): number {
@@ -107,12 +111,19 @@ export class ProposalBacklog {
   }
 
   /** Unlike a timeout, a refusal tells the client that its write was not made. */
-  #refuseOverdue(): void {
+  #refuseOverdue(deadline: 'forwardBy' | 'proposeBy'): void {
     const now = this.#parts.clock.now();
-    for (const { id, forwardBy } of this.#commands) {
-      if (forwardBy > now) return;
-      this.#parts.refuse(id, 'full');
+    for (const command of this.#commands) {
+      if (command[deadline] > now) return;
+      this.#parts.refuse(command.id, 'full');
     }
+  }
+
+  /** Commands that wait here count towards the leader's limit. The newest are refused. */
+  #refuseSurplus(): void {
+    const { awaitedBytes, refuse } = this.#parts;
+    for (let at = this.#commands.length - 1; at >= 0 && awaitedBytes() > this.#uncommittedBytesMax; at--)
+      refuse((this.#commands[at] as Proposal).id, 'full');
   }
 
   #feedChanges(): void {

@@ -24,6 +24,8 @@ export interface DriverOptions extends LogCompactionOptions, InboxLimits {
   readonly pauseApplyBytes: number;
   /** Limit for the proposals that a follower has forwarded and not applied yet. */
   readonly windowBytes: number;
+  /** Limit for a leader's own proposals. */
+  readonly uncommittedBytesMax: number;
   readonly slowApplyMs: number;
 }
 
@@ -64,4 +66,6 @@ export interface Proposal {
   readonly data: Uint8Array;
   /** If a follower's window is still full at this time, it refuses the command, which would probably time out. */
   readonly forwardBy: number;
+  /** The same for the apply window. It is later, because that window is passed quickly. */
+  readonly proposeBy: number;
 }

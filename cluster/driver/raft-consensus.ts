@@ -68,7 +68,13 @@ export class RaftConsensus implements Consensus {
     this.#checkReplicable(data);
     const now = clock.now();
     const outcome = proposals.wait(id, data.length, now + requestTimeoutMs, signal);
-    driver.propose({ kind: entryKindOf(action), id, data, forwardBy: now + requestTimeoutMs / 2 });
+    driver.propose({
+      kind: entryKindOf(action),
+      id,
+      data,
+      forwardBy: now + requestTimeoutMs / 2,
+      proposeBy: now + 0.85 * requestTimeoutMs,
+    });
     return outcome;
   }
 

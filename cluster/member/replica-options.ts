@@ -89,6 +89,7 @@ export const driverOptions = ({
   catchUpEntries,
   logBytesMax,
   windowBytes,
+  uncommittedBytesMax,
   inboxMax: 65_536,
   inboxBytesMax: 2 * uncommittedBytesMax,
   slowApplyMs,

@@ -1,10 +1,11 @@
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { ApplyWindow } from '../../../cluster/driver/apply-window.js';
 import { put } from '../store/operations.js';
 import { startReplicas } from './replicas.js';
 import { codeOf } from './rig.js';
 
-test('a burst of slow writes waits before the log, where it does not delay reads', async (t) => {
+/** Sends writes at once that take 10 ms each to apply, in simulated time. */
+async function sendBurst(t: ExecutionContext, count: number) {
   const cluster = await startReplicas(t, 3);
   const { replica, clock } = cluster.leader;
   const apply = replica.state.apply.bind(replica.state);
@@ -16,10 +17,19 @@ test('a burst of slow writes waits before the log, where it does not delay reads
   };
   const write = (): Promise<string> => codeOf(replica.consensus.propose(put('k', 'v'.repeat(20_000)), undefined));
   await Promise.all([write(), cluster.pass(100)]);
-  const writes = Array.from({ length: 200 }, write);
-  await cluster.pass(3000);
-  t.deepEqual(new Set(await Promise.all(writes)), new Set(['resolved']));
+  const writes = Array.from({ length: count }, write);
+  await cluster.pass(8000);
+  return { outcomes: [...new Set(await Promise.all(writes))], mostUnapplied };
+}
+
+test('a burst of slow writes waits before the log, where it does not delay reads', async (t) => {
+  const { outcomes, mostUnapplied } = await sendBurst(t, 200);
+  t.deepEqual(outcomes, ['resolved']);
   t.true(mostUnapplied <= 25, `${mostUnapplied} committed entries waited`);
+});
+
+test('the part of a burst that would time out is refused instead', async (t) => {
+  t.deepEqual((await sendBurst(t, 800)).outcomes, ['resolved', 'too-many-requests']);
 });
 
 test('a full apply window widens only while the member has time to spare', (t) => {

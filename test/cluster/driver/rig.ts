@@ -151,6 +151,7 @@ export async function buildRig(
       catchUpEntries: 1000,
       logBytesMax: 256 << 20,
       windowBytes: 8 << 20,
+      uncommittedBytesMax: 64 << 20,
       inboxMax: 100,
       inboxBytesMax: 64 << 20,
       slowApplyMs: 100,
