@@ -144,7 +144,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     async () => measureBaseline(await beginBuilds(), isChosen, rounds * seconds),
   ],
   sustained: [
-    `One run of ${sustainedMinutes} minutes each`,
+    `One run of ${sustainedMinutes} min each`,
     () => measureSustained(beginFresh, isChosen, 60 * sustainedMinutes),
   ],
   failover: [`Medians of ${rounds} rounds`, async () => measureFailover(await beginFresh(), rounds)],
