@@ -1,5 +1,8 @@
 // Inspects the data of members on this machine, and changes nothing.
 
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { type DataState, dataStateAt } from '../../engine/data-state.js';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -13,3 +16,20 @@ export const readClusterId = (plan: Plan, dir: string, member: Member): Promise<
   engineFor(plan)
     .clusterId(localDataFolder(plan, member, dir))
     .catch(() => undefined);
+
+const writesWatchedMs = 1_000;
+
+/** The member may delete a file while its folder is read. */
+async function lastWriteIn(folder: string): Promise<number> {
+  const paths = await readdir(folder, { recursive: true }).catch(() => []);
+  const files = await Promise.all(paths.map((path) => stat(join(folder, path)).catch(() => undefined)));
+  return Math.max(0, ...files.map((file) => file?.mtimeMs ?? 0));
+}
+
+/** Watches its data folder for a second. */
+export async function isWritingData(plan: Plan, dir: string, member: Member): Promise<boolean> {
+  const folder = localDataFolder(plan, member, dir);
+  const before = await lastWriteIn(folder);
+  await delay(writesWatchedMs);
+  return (await lastWriteIn(folder)) !== before;
+}

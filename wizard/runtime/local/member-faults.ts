@@ -11,7 +11,7 @@ import { type ExitReason, hostRemedy, meansDiskFailure, meansLostData } from '..
 import type { MemberFault, StopReason } from '../runtime.js';
 import { wasMember } from './known-members.js';
 import { localDataFolder } from './launch.js';
-import { dataState, readClusterId } from './member-data.js';
+import { dataState, isWritingData, readClusterId } from './member-data.js';
 import { logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
 
 /** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
@@ -84,16 +84,31 @@ async function errorFault(plan: Plan, dir: string, name: string): Promise<Member
   return error === undefined ? undefined : faultFromExitReason(plan, dir, name, error);
 }
 
+/**
+ * For a member that does not serve, and whose log and data show no reason. One that receives a snapshot or missed writes
+ * must not be killed, because its transfer would begin again.
+ */
+export async function stalledFault(plan: Plan, dir: string, member: Member, why: string): Promise<MemberFault> {
+  const { name } = member;
+  const pid = await readMemberPid(dir, name);
+  if (pid === undefined) return { name, why, next: upCommandLine() };
+  if (!(await isWritingData(plan, dir, member))) return { name, why, next: `kill -KILL ${pid}; ${upCommandLine()}` };
+  return {
+    name,
+    why: `${why}. It is still writing data, as when it catches up with the others`,
+    next: `wait, then run ${command('status')}; its log is ${logPath(dir, name)}`,
+  };
+}
+
 /** Members start within this time, unless the store is huge. */
 const startsWithinMs = 30_000;
 
 /** For a process that runs but does not respond while a majority does; undefined for one that was just started. */
-async function hungFault(dir: string, name: string): Promise<MemberFault | undefined> {
-  const pid = await readMemberPid(dir, name);
+async function hungFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
+  const pid = await readMemberPid(dir, member.name);
   const started = pid === undefined ? undefined : startTimeOf(pid);
   if (started === undefined || Date.now() - started.getTime() < startsWithinMs) return undefined;
-  const next = `kill -KILL ${pid}; ${command('up --detach')}`;
-  return { name, why: 'it is running but does not respond, while a majority does', next };
+  return stalledFault(plan, dir, member, 'it is running but does not respond, while a majority does');
 }
 
 /**
@@ -108,7 +123,7 @@ export async function diagnoseUnresponsive(
   const known = await diagnoseMembers(plan, dir, silent);
   if (plan.members.length - silent.length < quorumSize(plan.members.length)) return known;
   const rest = silent.filter(({ name }) => !known.some((fault) => fault.name === name));
-  const hung = await Promise.all(rest.map(({ name }) => hungFault(dir, name)));
+  const hung = await Promise.all(rest.map((member) => hungFault(plan, dir, member)));
   return [...known, ...hung.filter((fault) => fault !== undefined)];
 }
 

@@ -5,16 +5,14 @@ import { withRootClient } from '../../client/client.js';
 import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../client/health.js';
 import { updatePeerUrls } from '../../client/membership.js';
 import { runFolder } from '../../dir/layout.js';
-import { readMemberPid } from '../../dir/pid-files.js';
 import { waitOptions } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
-import { upCommandLine } from '../hints.js';
 import type { MemberFault } from '../runtime.js';
 import type { UpOptions } from './checks.js';
-import { diagnoseMembers, faultFromError, tooFewMembersError } from './member-faults.js';
+import { diagnoseMembers, faultFromError, stalledFault, tooFewMembersError } from './member-faults.js';
 import type { StartedMember } from './member-process.js';
 
 /**
@@ -165,17 +163,16 @@ export class StartupWaiter {
   #obstacles = (): string => [...this.#waiting].map(([name, reason]) => `${name} (${reason})`).join(', ');
 
   async #giveUp(serves: boolean): Promise<void> {
-    const { dir } = this.#options;
+    const { plan, dir } = this.#options;
     if (!serves) {
       const logs = [...this.#waiting.keys()].map((name) => join(dir, runFolder, `${name}.log`)).join(' ');
       const what = `not healthy after ${healthTimeoutMs / 1000} s: ${this.#obstacles()}`;
       throw new WizardError('unhealthy', what, { hint: `their logs are ${logs}` });
     }
-    for (const [name, obstacle] of this.#waiting) {
-      const pid = await readMemberPid(dir, name);
-      const restart = pid === undefined ? '' : `kill -KILL ${pid}; `;
-      const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}. If it has missed many writes, give it more time before you restart it`;
-      this.#faults.set(name, { name, why, next: `${restart}${upCommandLine()}` });
+    const reasons = new Map(this.#waiting);
+    for (const member of this.#members()) {
+      const why = `not ready ${restWithinMs / 1000} s after the others: ${reasons.get(member.name)}`;
+      this.#faults.set(member.name, await stalledFault(plan, dir, member, why));
     }
     this.#waiting = new Map();
   }
