@@ -106,10 +106,15 @@ check_address() {
 
 . ./requirements.sh
 
+# $1 is "release" or "tools". wizard/runtime/hosts/node-requirements.ts has the rule.
+reason_to_keep() { find_violations "$files/keep-$1" "$files/facts" | cut -f 2; }
+keeps() { [ -n "$(reason_to_keep "$1")" ]; }
+
 # Adds what deploy learns from its own clock and from the other members.
 host_report() {
   cat "$files/facts"
   host probe_host
+  for use in release tools; do ! keeps "$use" || echo "keeps $use"; done
   echo "behind $(($(value written-at) - $(date +%s)))"
   ask_member /metrics | sed -n 's/^etcd_cluster_version{cluster_version="\([0-9]*[.][0-9]*\).*} 1$/running \1/p'
 }
@@ -212,6 +217,7 @@ fi
 mkdir "$files/tree"
 tar -xpf "$files/tree.tar" -C "$files/tree"
 check_address
+if keeps release; then release=; fi
 check_requirements
 # A member that joins can't begin an empty store.
 if [ "$(value joins)" != true ] && has "started before" && ! has "data .*"; then
@@ -225,8 +231,9 @@ if [ "$option" != --replace-ca ] && is_healthy; then was_healthy=true; else was_
 restart=false
 if [ "$option" != --replace-ca ] && ! $ignores_quorum && is_running && needs_restart; then check_quorum; fi
 
+{ reason_to_keep release; reason_to_keep tools; } | uniq | sed 's/^/warning: /' >&2
 if lacks_release; then install_release; fi
-[ ! -e "$files/tools" ] || has "tools-release $(value tools)" || send upload_tools tools "$(value tools)"
+[ ! -e "$files/tools" ] || keeps tools || has "tools-release $(value tools)" || send upload_tools tools "$(value tools)"
 host record <"$files/record"
 if [ "$(value portal)" != true ] && has "file .*-portal.service"; then host remove_portal; fi
 if [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; then host remove_upkeep; fi

@@ -10,6 +10,7 @@ const sequences = {
     'etcd 1 files: edit quota-backend-bytes; restart m1; install m1; leave; mask m1 unit',
   'a bad unit and a late disk do no harm over SSH': 'etcd 1 ssh: bad-unit m1; late-disk m1; tune',
   'a bad unit and a late disk do no harm with installers': 'etcd 1 files: tune; bad-unit m1; late-disk m1',
+  'a patched Node.js outlasts the next installer': 'included 1 files: patch; tune',
 };
 
 for (const [title, text] of Object.entries(sequences))

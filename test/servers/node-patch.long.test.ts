@@ -69,10 +69,13 @@ upkeep: { onHosts: true }
     // Another administrator, who can't download it.
     useMirror('/empty');
     const before = await stateOf(host);
-    t.regex(await admin.done('deploy', '--yes'), /keep their release/);
+    t.regex(await admin.done('deploy', '--yes'), /keeping the installed release/);
     t.is(await stateOf(host), before);
     t.deepEqual(await findOutdated(), []);
     await copyInstaller(admin, host, 'install.sh');
-    t.regex(await host.run('sh install.sh 2>&1'), /warning: its Node\.js \S+ is replaced with the older/);
+    const installed = await host.run('sh install.sh 2>&1');
+    t.regex(installed, /keeping the installed release.*needs no restart/s);
+    t.notRegex(installed, /is replaced/);
+    t.deepEqual(await findOutdated(), []);
   });
 }

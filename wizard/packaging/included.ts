@@ -16,7 +16,6 @@ import {
   packImage,
   sharedLibraryEntries,
 } from './image.js';
-import { isOlderNode, satisfiesNode, wantedNodeVersion } from './node-versions.js';
 import { choosePlatform, warnOfOutdatedNode } from './platform.js';
 import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
 import { packCompressedTar, parentFolderEntries, readArchive, readEntryContent, type TarEntry } from './tar.js';
@@ -57,15 +56,6 @@ function requireMlDsaSupport({ needsMlDsa }: ReleaseRequest, node: string): void
   });
 }
 
-/** The host's release, if a failed download would otherwise take it back to an older Node.js for no new version of Quorate. */
-function releaseToKeep({ installed, node, warn }: ReleaseRequest, { nodeVersion }: Platform): Release | undefined {
-  if (node !== undefined || installed?.version !== version()) return undefined;
-  if (satisfiesNode(nodeVersion, wantedNodeVersion(installed.nodeVersion))) return undefined;
-  if (!isOlderNode(nodeVersion, installed.nodeVersion)) return undefined;
-  warn(`hosts that have Node.js ${installed.nodeVersion} keep their release`);
-  return installed;
-}
-
 /** For members that systemd runs. @throws WizardError `engine-missing` */
 export async function includedRelease(request: ReleaseRequest): Promise<Release> {
   const { program, service } = request;
@@ -76,8 +66,6 @@ export async function includedRelease(request: ReleaseRequest): Promise<Release>
     return toRelease(build, service);
   }
   const platform = await choosePlatform(request);
-  const kept = releaseToKeep(request, platform);
-  if (kept !== undefined) return kept;
   const { architecture, nodeVersion } = platform;
   requireMlDsaSupport(request, nodeVersion);
   if (lastBuilt?.platform !== platform || lastBuilt.service !== service) {
@@ -129,8 +117,6 @@ export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const name = imageName(version(), request.service);
   if (request.program !== undefined) return readImage(request.program, name);
   const platform = await chooseImagePlatform(request);
-  const kept = releaseToKeep(request, platform);
-  if (kept !== undefined) return kept;
   const id = `${name}@${await buildHash([...releaseFiles(platform), ...sharedLibraryEntries(platform)])}`;
   return {
     id,

@@ -4,13 +4,13 @@
 export const defaultNodeVersion = '24.24.0';
 
 /** Above the default one, but past their end of life (https://github.com/nodejs/release). */
-const endedMajors: readonly number[] = [25];
+export const endedNodeMajors: readonly number[] = [25];
 
-export const isOlderNode = (version: string, than: string): boolean =>
+const isOlderNode = (version: string, than: string): boolean =>
   version.localeCompare(than, 'en', { numeric: true }) < 0;
 
 export const isOutdatedNode = (version: string): boolean =>
-  isOlderNode(version, defaultNodeVersion) || endedMajors.includes(Number.parseInt(version, 10));
+  isOlderNode(version, defaultNodeVersion) || endedNodeMajors.includes(Number.parseInt(version, 10));
 
 /** @param installed what the host has: a patch with `--node` has to outlast the next deployment */
 export const wantedNodeVersion = (installed: string | undefined): string =>

@@ -6,6 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { type Admin, adminIn, programOf, withCommandHost } from '../../servers/quorate.js';
 import { bootServers, type Server, type Servers } from '../../servers/servers.js';
 import { clientOf } from '../../servers/site.js';
+import { temporaryFolder } from '../../support/folders.js';
 import type { Engine } from '../model.js';
 import { Violation } from '../violation.js';
 
@@ -34,12 +35,16 @@ export class Hosts {
   readonly network: Network;
   readonly admin: Admin;
   readonly clientOf: (user: string) => Promise<Client>;
+  /** A folder on the administrator's machine. */
+  readonly downloads: string;
   readonly transcript: string[] = [];
   /** The plan's settings. */
   readonly settings: Record<string, number> = { 'quota-backend-bytes': 2 ** 30, 'max-txn-ops': 64 };
   /** A line of the plan's unit. */
   maxOpenFiles = 1000;
   hasPortal = false;
+  /** Whether the members were given a later Node.js, which they then have to keep. */
+  isPatched = false;
   /** Clients with the kits of removed users. */
   readonly leavers: Client[] = [];
   readonly lost = new Set<Host>();
@@ -51,6 +56,7 @@ export class Hosts {
     this.setup = setup;
     this.network = network;
     this.admin = admin;
+    this.downloads = temporaryFolder(t);
     this.clientOf = (user) => clientOf(t, network, admin, user);
     this.all = network.servers.map((server, at) => ({ member: `m${at + 1}`, server }));
     this.unit = setup.engine === 'etcd' ? 'etcd' : 'quorate';

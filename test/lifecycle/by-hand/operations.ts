@@ -1,8 +1,9 @@
 // What an administrator forgets, or does by hand on a host.
 
+import { writeNodeMirror } from '../../wizard/packaging/node-mirror.js';
 import { Violation } from '../violation.js';
 import type { Host, Hosts, Setup } from './hosts.js';
-import { untilHealthy } from './reality.js';
+import { patchedNodeVersion, untilHealthy } from './reality.js';
 
 export interface Operation {
   /** The arguments that follow the member, if the step has one. */
@@ -13,6 +14,8 @@ export interface Operation {
   readonly damages?: boolean;
   /** Whether it needs all hosts, or restarts a member. */
   readonly needsHealth?: boolean;
+  /** Whether it repairs all hosts. */
+  readonly repairs?: boolean;
   /** The step whose damage it repairs. */
   undoes?(member: string): string;
   isPossible?(setup: Setup): boolean;
@@ -112,6 +115,19 @@ const table = {
       await hosts.done('user', 'add', name, '--role', 'writer', '--yes');
       hosts.leavers.push(await hosts.clientOf(name));
       await hosts.done('user', 'remove', name, '--yes');
+    },
+  },
+  /** Installs a security release of Node.js. */
+  patch: {
+    onHost: false,
+    needsHealth: true,
+    repairs: true,
+    isPossible: ({ engine }) => engine === 'included',
+    async run(hosts) {
+      const options = ['--node', writeNodeMirror(hosts.downloads, patchedNodeVersion)];
+      if (hosts.setup.mode === 'ssh') await hosts.done('deploy', '--yes', ...options);
+      else await hosts.install(hosts.all, ...options);
+      hosts.isPatched = true;
     },
   },
   /** Without a restart. */

@@ -92,3 +92,14 @@ export async function requireMatch(hosts: Hosts): Promise<void> {
   if (hosts.setup.engine === 'included')
     for (const host of hosts.all) await hosts.run(host, 'systemctl is-active quorate-upkeep.timer');
 }
+
+export const patchedNodeVersion = '98.1.0';
+
+/** `writeNodeMirror` appends the version to the binary. */
+export async function requirePatchedNode(hosts: Hosts): Promise<void> {
+  for (const host of hosts.running) {
+    const end = await host.server.run(`tail -c 32 /proc/$(systemctl show --value -p MainPID ${hosts.unit})/exe`);
+    if (!end.endsWith(patchedNodeVersion))
+      throw new Violation('convergence', `${host.member} has lost its patched Node.js`);
+  }
+}

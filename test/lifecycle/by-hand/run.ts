@@ -5,7 +5,15 @@ import type { Subject } from '../trials.js';
 import { Violation } from '../violation.js';
 import { Hosts, type Result } from './hosts.js';
 import { type OperationName, operationNames, operations } from './operations.js';
-import { acceptsLeaver, portalResponds, requireMatch, stoppedMembers, untilHealthy, wrongSettings } from './reality.js';
+import {
+  acceptsLeaver,
+  portalResponds,
+  requireMatch,
+  requirePatchedNode,
+  stoppedMembers,
+  untilHealthy,
+  wrongSettings,
+} from './reality.js';
 import { ByHandArbitrary, formatSequence, parseSequence, type Sequence } from './sequence.js';
 
 const saysMatch = ({ output }: Result): boolean => /matches its plan/.test(output);
@@ -53,16 +61,18 @@ async function repair(hosts: Hosts): Promise<void> {
     throw new Violation('honesty', `apply ends with:\n${applied}`);
   await hosts.done('plan', '--live');
   await requireMatch(hosts);
+  if (hosts.isPatched) await requirePatchedNode(hosts);
 }
 
 async function runSteps(hosts: Hosts, { steps }: Sequence, count: () => void): Promise<void> {
   // By step: the member whose host it has damaged.
   const damaged = new Map<string, string>();
   const perform = async (name: OperationName, args: readonly string[]): Promise<void> => {
-    const { onHost, damages, undoes, run } = operations[name];
+    const { onHost, damages, repairs, undoes, run } = operations[name];
     const host = onHost ? hosts.of(args[0]) : hosts.first;
     await run(hosts, host, args[onHost ? 1 : 0] ?? '');
     if (damages === true) damaged.set(formatStep({ name, args }), host.member);
+    if (repairs === true) damaged.clear();
     if (undoes !== undefined) damaged.delete(undoes(host.member));
     await checkComparison(hosts, [...damaged.values()]);
   };

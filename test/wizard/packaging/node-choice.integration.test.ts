@@ -55,14 +55,11 @@ test.serial("releases and images get a newer Node.js than this machine's, withou
   t.deepEqual(warnings, []);
 });
 
-test.serial('a silent mirror is asked once, and a host with a newer Node.js keeps its release', async (t) => {
+test.serial("a silent mirror is asked once, and this machine's Node.js stands in", async (t) => {
   const { request, requested, warnings } = await setUp(t, () => {});
-  for (const build of [includedRelease, includedImage]) t.is(await build(request), patched);
+  for (const build of [includedRelease, includedImage]) t.is((await build(request)).nodeVersion, process.versions.node);
   t.is(requested.length, 1);
-  t.regex(
-    warnings.join('\n'),
-    /without Node\.js 98\.1\.0.*no response within 5 s.*--node FILE.*\n.*keep their release/,
-  );
+  t.regex(warnings.join('\n'), /without Node\.js 98\.1\.0.*no response within 5 s.*--node FILE/);
 });
 
 test.serial('a download that breaks off is not kept, and is an error if its version was named', async (t) => {

@@ -1,7 +1,10 @@
 import { execFileSync } from 'node:child_process';
 
-/** Fills a folder like nodejs.org/dist: an archive with this binary, to which the version is appended, and its checksum. */
-export function writeNodeMirror(folder: string, version: string, binary = process.execPath): void {
+/**
+ * Fills a folder like nodejs.org/dist: an archive with this binary, to which the version is appended, and its checksum.
+ * @returns the path of the archive
+ */
+export function writeNodeMirror(folder: string, version: string, binary = process.execPath): string {
   const script = `
     name=node-v$1-linux-$2
     mkdir -p "v$1/$name/bin" && cd "v$1"
@@ -10,6 +13,7 @@ export function writeNodeMirror(folder: string, version: string, binary = proces
     rm -r "$name"
     sha256sum "$name.tar.gz" >SHASUMS256.txt`;
   execFileSync('sh', ['-ec', script, 'sh', version, process.arch, binary], { cwd: folder });
+  return `${folder}/v${version}/node-v${version}-linux-${process.arch}.tar.gz`;
 }
 
 export const oldNodeVersion = '20.19.0';

@@ -153,7 +153,9 @@ export async function writeInstallers(
   const paths: string[] = [];
   for (const member of members) {
     const tools = hasHostUpkeep(plan) || member.name === plan.portal?.member ? toolsRelease : undefined;
-    paths.push(await writeInstaller(member, { plan, dir, layout, folder, release, tools, lineage }));
+    paths.push(
+      await writeInstaller(member, { plan, dir, layout, folder, release, tools, requested: options, lineage }),
+    );
   }
   return paths;
 }

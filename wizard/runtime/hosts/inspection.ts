@@ -14,10 +14,12 @@ import type { FileChange, HostState, RolloutRequest } from '../driver.js';
 import { releaseCallbacks } from '../planned-release.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
+import { findViolations } from './conditions.js';
 import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.js';
 import { deployedReleases, hasUnrecordedRelease } from './deployed.js';
 import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
+import { type ReleaseUse, reasonsToKeep } from './node-requirements.js';
 import type { HostWithFacts } from './preflight.js';
 import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
 
@@ -38,6 +40,18 @@ export interface Inspection {
   readonly targets: readonly DeployTarget[];
   /** Why the other hosts can't be used. */
   readonly failures: ReadonlyMap<Host, WizardError>;
+}
+
+/** The offered release, or the host's own if it keeps that. */
+function chooseRelease(
+  use: ReleaseUse,
+  offered: Release | undefined,
+  { context, facts, options }: { context: HostContext; facts: HostFacts; options: ReleaseOptions | undefined },
+): Release | undefined {
+  const [reason] = findViolations(reasonsToKeep(use, offered, options ?? {}), facts.report);
+  if (reason === undefined) return offered;
+  context.report.warnOnce(reason.what);
+  return use === 'tools' ? facts.installedTools : facts.installedRelease;
 }
 
 /**
@@ -75,7 +89,8 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
     const hasPlannedEtcd = release !== undefined && release.version === plannedEtcdVersion(context.plan);
     if (hasPlannedEtcd && options.etcd === undefined && foreign === undefined) return undefined;
     const isEmpty = release === undefined && foreign === undefined && data.length === 0;
-    return (await releaseFor(facts, false)) ?? releaseFor(facts, isEmpty);
+    const offered = (await releaseFor(facts, false)) ?? (await releaseFor(facts, isEmpty));
+    return chooseRelease('release', offered, { context, facts, options });
   };
 }
 
@@ -168,12 +183,13 @@ const needsTools = ({ layout }: HostContext, files: FileContents): boolean =>
 
 /** The release of Quorate for the portal and upkeep; undefined if the host already has it. */
 async function otherToolsRelease({ context, request }: Goal, facts: HostFacts): Promise<Release | undefined> {
-  const wanted = await context.layout.toolsRelease?.({
+  const offered = await context.layout.toolsRelease?.({
     ...request.release,
     ...releaseCallbacks(context),
     architecture: facts.architecture,
     installed: facts.installedTools,
   });
+  const wanted = chooseRelease('tools', offered, { context, facts, options: request.release });
   return wanted?.id === facts.toolsRelease ? undefined : wanted;
 }
 

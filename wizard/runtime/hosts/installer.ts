@@ -7,7 +7,7 @@ import { hostScript } from '#templates';
 import { knownAuthorities, revokedSerials } from '../../dir/authority-history.js';
 import { memberFiles } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
-import type { Release } from '../../packaging/release.js';
+import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import { isUnspecified } from '../../plan/address.js';
 import { hasHostUpkeep, listenAddress, type Member, metricsPort } from '../../plan/plan.js';
@@ -16,6 +16,7 @@ import { peersForRestart } from '../restart-quorum.js';
 import { renderRequirements } from './conditions.js';
 import { packFiles } from './host.js';
 import type { DirLineage } from './lineage.js';
+import { reasonsToKeep } from './node-requirements.js';
 import { renderHostRecord } from './record.js';
 import { hostRequirements } from './requirements.js';
 import { type DeploymentContext, hostFiles } from './tree.js';
@@ -25,6 +26,8 @@ interface InstallerOptions extends DeploymentContext {
   readonly release: Release | undefined;
   /** For the portal and for upkeep, if this host needs it. */
   readonly tools: Release | undefined;
+  /** What the administrator has asked for. */
+  readonly requested: ReleaseOptions;
   readonly lineage: DirLineage;
 }
 
@@ -70,12 +73,14 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
 
 /** Writes FOLDER/install-NAME.sh. @returns its path */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
-  const { plan, dir, folder, layout, release, tools } = options;
+  const { plan, dir, folder, layout, release, tools, requested } = options;
   const contents = {
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
     record: await renderHostRecord(member, options),
     requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools })),
+    'keep-release': renderRequirements(reasonsToKeep('release', release, requested)),
+    'keep-tools': renderRequirements(reasonsToKeep('tools', tools, requested)),
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),

@@ -1,0 +1,50 @@
+import test from 'ava';
+import type { Release, ReleaseOptions } from '../../../../wizard/packaging/release.js';
+import { findViolations } from '../../../../wizard/runtime/hosts/conditions.js';
+import { noOlderNode, type ReleaseUse, reasonsToKeep } from '../../../../wizard/runtime/hosts/node-requirements.js';
+
+const release: Release = { id: '/opt/quorate/1.2.3-aaaaaaaa', version: '1.2.3', nodeVersion: '24.90.0' };
+
+interface Offer extends ReleaseOptions, Partial<Release> {
+  readonly use?: ReleaseUse;
+}
+
+const hostWith = (node: string, quorate = '1.2.3'): string =>
+  `program /opt/quorate/${quorate}-bbbbbbbb/bin/quorate\nnode ${node}\n`;
+const patched = hostWith('24.100.0');
+
+const cases: readonly (readonly [title: string, keeps: boolean, report: string, offer?: Offer])[] = [
+  ['a newer Node.js', true, patched],
+  ['the same Node.js', false, hostWith('24.90.0')],
+  ['an older Node.js', false, hostWith('24.9.0')],
+  ['an unknown Node.js', false, hostWith('')],
+  ['a discontinued Node.js', false, hostWith('25.1.0')],
+  ['a discontinued Node.js, if the other is outdated too', true, hostWith('25.1.0'), { nodeVersion: '20.19.0' }],
+  ['another version of Quorate', false, hostWith('24.100.0', '1.2.30')],
+  ['a newer Node.js than that of --node', false, patched, { node: '24.90.0' }],
+  ['a newer Node.js than that of --program', false, patched, { program: 'quorate.tar.gz' }],
+  [
+    'a newer Node.js in its image',
+    true,
+    'program localhost/quorate:1.2.3@bbbbbbbb\nnode 26.0.0\n',
+    { id: 'localhost/quorate:1.2.3@aaaaaaaa' },
+  ],
+  [
+    'a newer Node.js for its portal',
+    true,
+    'tools-release /opt/quorate-tools/1.2.3-bbbbbbbb\ntools-node 26.0.0\n',
+    { use: 'tools', id: '/opt/quorate-tools/1.2.3-aaaaaaaa' },
+  ],
+  ['a patched member, and no portal yet', false, patched, { use: 'tools' }],
+];
+
+for (const [title, keeps, report, offer = {}] of cases)
+  test(`a host ${keeps ? 'keeps its release' : 'gets the release'} with ${title}`, (t) => {
+    const reasons = reasonsToKeep(offer.use ?? 'release', { ...release, ...offer }, offer);
+    t.is(findViolations(reasons, report).length > 0, keeps);
+  });
+
+test('a host that keeps its release is not told that its Node.js is replaced', (t) => {
+  const warningsFor = (report: string): number => findViolations(noOlderNode('release', release), report).length;
+  t.deepEqual([`${patched}keeps tools\n`, `${patched}keeps release\n`].map(warningsFor), [1, 0]);
+});
