@@ -100,10 +100,9 @@ export async function listChanges(
   if (refusedInputs.length > 0) return refuse(refusedInputs);
 
   const phase = await memberPhaseOf(workspace, live);
-  const [members, access] = await Promise.all([
-    phase.list(workspace, { ...observed, ...options }),
-    listAccessChanges(workspace, live, options),
-  ]);
+  // One after the other: building the hosts' release blocks this thread, and would use up the timeouts of requests.
+  const access = await listAccessChanges(workspace, live, options);
+  const members = await phase.list(workspace, { ...observed, ...options });
   const changes = [
     ...describeFiles(workspace, observed.steps),
     ...((await runtime.driver.isManaged(dir)) ? findMembershipChanges(workspace, live, observed.added) : []),
