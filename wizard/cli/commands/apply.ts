@@ -123,15 +123,14 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
     reviewRevocations: revocationPrompt(context, given),
   });
   if (given.json === true) context.terminal.json({ dir: context.dir, steps: steps.map(stepJson) });
-  // Other pending changes are only reported, so that `apply && deploy` continues.
-  if (isPortalOutdated) return exitCodes.pending;
-  await uploadCertificates(workspace);
+  if (!isPortalOutdated) await uploadCertificates(workspace);
   await warnOfOpenConnections(workspace);
   await reportChangesNotInEffect(
     workspace,
     context.terminal.interactive ? command('apply --live') : command('apply --live --yes'),
   );
-  return exitCodes.done;
+  // Other pending changes are only reported, so that `apply && deploy` continues.
+  return isPortalOutdated ? exitCodes.pending : exitCodes.done;
 }
 
 /** A step for --json. */

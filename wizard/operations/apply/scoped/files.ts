@@ -10,17 +10,19 @@ import type { ApplyStep } from '../../../artifacts/apply.js';
 import { formatChangeCount } from '../../../artifacts/apply.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { withRootClient } from '../../../client/client.js';
+import { hasRun } from '../../../dir/has-run.js';
 import type { Session } from '../../../dir/session.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { Plan } from '../../../plan/plan.js';
+import { isStopped } from '../../../runtime/runtimes.js';
 import type { Workspace } from '../../../workspace.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import { formatNames, reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
 import { findLockouts } from '../../edits/lockouts.js';
 import { findMissingMembers, findRefusedEdits, throwRefusals } from '../../edits/refusals.js';
-import { observeLiveMembers } from '../../member-state/live.js';
+import { type LiveMembers, observeLiveMembers, reachablePlan } from '../../member-state/live.js';
 import type { FileOptions } from '../../plan-files.js';
 import { applyPlanFiles } from '../../plan-files.js';
 import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
@@ -84,9 +86,20 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
 
 const maxUsersNamed = 10;
 
-async function warnOfWithdrawnAccess({ plan, dir, signal, report }: Workspace, apply: string): Promise<void> {
-  const live = await readLiveAccess(plan, dir, signal);
-  const users = 'unknown' in live ? [] : describeWithdrawnAccess(live.facts);
+async function mayBeServing({ plan, dir, runtime }: Workspace, { serving }: LiveMembers): Promise<boolean> {
+  if (serving.length > 0 || (await hasRun(dir))) return true;
+  return (await runtime.driver.startedMembers(dir)).length > 0 && !(await isStopped(plan, dir));
+}
+
+async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, apply: string): Promise<void> {
+  const { plan, dir, signal, report } = workspace;
+  const access = await readLiveAccess(reachablePlan(plan, live), dir, signal);
+  if ('unknown' in access) {
+    if (await mayBeServing(workspace, live))
+      report.warn(`users and roles were not compared with the plan: ${access.unknown}`);
+    return;
+  }
+  const users = describeWithdrawnAccess(access.facts);
   if (users.length === 0) return;
   const more = users.length > maxUsersNamed ? [`and ${users.length - maxUsersNamed} more`] : [];
   const named = [...users.slice(0, maxUsersNamed), ...more].join('; ');
@@ -101,10 +114,11 @@ async function warnOfWithdrawnAccess({ plan, dir, signal, report }: Workspace, a
 export async function reportChangesNotInEffect(session: Session, apply: string): Promise<void> {
   try {
     const workspace = await reopenWorkspace(session);
-    const { changes } = await listChanges(workspace, { depth: 'quick' }, []);
+    const { changes, live, storeUsers } = await listChanges(workspace, { depth: 'quick' }, []);
     reportManualSteps(session.report, changes);
     if (changes.some(isAutomatic)) session.report.say(describeNotInEffect(changes.filter(isAutomatic), apply));
-    if (changes.some(({ kind }) => kind === 'role' || kind === 'user')) await warnOfWithdrawnAccess(workspace, apply);
+    const isAsPlanned = storeUsers !== undefined && !changes.some(({ kind }) => kind === 'role' || kind === 'user');
+    if (!isAsPlanned) await warnOfWithdrawnAccess(workspace, live, apply);
   } catch (error) {
     if (session.signal.aborted || !(error instanceof WizardError || error instanceof ClusterError)) throw error;
     session.report.warn(`the running cluster was not compared with the plan: ${error.message}`);

@@ -1,0 +1,20 @@
+import test from 'ava';
+import { plannedCluster } from '../../../support/local-cluster.js';
+
+test('apply --yes names who keeps withdrawn access, or says that it could not compare', async (t) => {
+  const cluster = await plannedCluster(t);
+  const applyFiles = async (): Promise<string> => {
+    const { code, stderr } = await cluster.run(['apply', '--yes']);
+    t.is(code, 0, stderr);
+    return stderr;
+  };
+  t.notRegex(await applyFiles(), /warning: users and roles/);
+  t.is((await cluster.run(['apply', '--live', '--yes'])).code, 0);
+
+  cluster.writePlan((text) => text.replace('readwrite', 'read'));
+  t.regex(await applyFiles(), /warning: .*withdrawn: app \(write prefix \/app\/\)/);
+
+  // The member still serves at its previous address.
+  cluster.writePlan((text) => text.replace('127.0.0.1', '127.0.0.2'));
+  t.regex(await applyFiles(), /warning: users and roles were not compared/);
+});
