@@ -19,6 +19,16 @@ const lockoutCases: Readonly<Record<string, LockoutCase>> = {
   'a client with a role': { clients: [{ ...shared, usedForAdoption: true, roles: ['app'] }], named: [] },
   'Kubernetes without a user': { clients: [root, shared], hasKubernetes: true, named: ['kubernetes'] },
   'Kubernetes and a colleague': { clients: [], users: { ann: ['reader'] }, hasKubernetes: true, named: ['kubernetes'] },
+  'Kubernetes and a monitoring client': {
+    clients: [{ name: 'monitor', roles: ['reader'] }],
+    hasKubernetes: true,
+    named: ['kubernetes'],
+  },
+  'Kubernetes with a known certificate': {
+    clients: [{ name: 'api', roles: ['root'] }],
+    hasKubernetes: true,
+    named: [],
+  },
   'Kubernetes with a user': { clients: [], users: { api: ['root'] }, hasKubernetes: true, named: [] },
 };
 

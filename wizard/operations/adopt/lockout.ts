@@ -37,12 +37,13 @@ export function findLockoutsToName(
     const evidence = evidenceOfUse(client, clients.length);
     return evidence === undefined || client.roles.length > 0 ? [] : { name: client.name, evidence };
   });
-  const hasClientUser =
-    clients.some(({ name, roles }) => name !== rootUserAndRole && roles.length > 0) ||
-    [...users].some(([name, roles]) => name !== rootUserAndRole && roles.includes(rootUserAndRole));
-  if (!hasKubernetes || hasClientUser) return lockouts;
+  const allRoles = [...users, ...clients.map(({ name, roles }) => [name, roles] as const)];
+  const hasApiServerUser = allRoles.some(
+    ([name, roles]) => name !== rootUserAndRole && roles.includes(rootUserAndRole),
+  );
+  if (!hasKubernetes || hasApiServerUser) return lockouts;
   return [
     ...lockouts,
-    { name: kubernetesClient, evidence: 'it has keys in /registry/, and no client besides root has a user' },
+    { name: kubernetesClient, evidence: 'it has keys in /registry/, and no user besides root has the role root' },
   ];
 }
