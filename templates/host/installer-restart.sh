@@ -43,6 +43,8 @@ await() {
 }
 
 give_up() {
+  # A stack trace pushes the cause out of the last lines.
+  host log 300 | awk '/^(panic|fatal error): /{cause = $0; at = NR} END {if (at && at <= NR - 10) print cause}' >&2
   host log 10 | grep . >&2 || echo "the log of $member is empty. If a pod does not start, the kubelet's log says why: journalctl -u kubelet" >&2
   if has "upgrade unconfirmed"; then
     host roll_back
