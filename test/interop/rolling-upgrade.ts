@@ -3,6 +3,7 @@ import { version } from '../../wizard/version.js';
 import { quorate } from '../support/quorate.js';
 import { type Release, releasedMain } from '../support/released.js';
 import { sized } from '../support/size.js';
+import { until } from '../support/wait.js';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';
@@ -29,7 +30,11 @@ export const rollingUpgrade = test.macro<[commit: Release, release: string]>({
         const { code, stderr } = await cluster.quorate('up', '--detach');
         t.is(code, 0, stderr);
         t.regex(stderr, new RegExp(`started ${member}`));
-        const shown = (await cluster.quorate('status')).stdout.match(/(?<= MB +)\d\S+/g);
+        let shown: readonly string[] = [];
+        await until('all members respond to status in time', async () => {
+          shown = (await cluster.quorate('status')).stdout.match(/(?<= MB +)\d\S+/g) ?? [];
+          return shown.length === cluster.members.length;
+        });
         t.deepEqual(
           shown,
           cluster.members.map((name) => (name <= member ? version() : release)),
