@@ -112,6 +112,10 @@ for (const engine of enginesOr('etcd')) {
     await install(h3);
     await follow(laptop, '3.');
     t.is(commands, 9);
+    const readDataLink = (): Promise<string> => h3.run('readlink -e /etc/quorate/.data');
+    const installedLink = await readDataLink();
+    await follow(h3, 'What is installed');
+    t.is(await readDataLink(), installedLink);
     const firstStatus = await quorate('status');
     t.notRegex(firstStatus, /not renewed|quorate deploy/);
     if (engine === 'etcd') t.regex(firstStatus, /backups: upkeep has saved none yet/);

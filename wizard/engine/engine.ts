@@ -89,6 +89,8 @@ export interface Engine {
   /** Known flaws in how this version enforces permissions. */
   versionWarnings(version: string): readonly Finding[];
 
+  /** Relative to the data folder. */
+  readonly raftLogFolder: string;
   hasData(folder: string): Promise<boolean>;
   /** In hexadecimal. @throws if the data is damaged */
   clusterId(folder: string): Promise<string | undefined>;

@@ -51,6 +51,7 @@ export const includedEngine: Engine = {
   checkVersion: () => [],
   versionWarnings: () => [],
 
+  raftLogFolder: 'log',
   hasData: async (folder) =>
     (await listFolder(join(folder, 'log'))).length > 0 || pathExists(join(folder, 'store', 'data.mdb')),
   clusterId: async (folder) => (await loadSnapshots()).readDataDirClusterId(folder),

@@ -1,7 +1,7 @@
 // What an installer puts on a host, in the words of the generated README.
 
 import { basename } from 'node:path';
-import { type InstalledFile, type InstallSteps, markdownCode } from '#templates';
+import { type InstalledFile, type InstallSteps, markdownCode, quoteShellIfNeeded } from '#templates';
 import { memberFiles, portalFiles, upkeepFiles } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
@@ -114,6 +114,21 @@ function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly st
   ];
 }
 
+/** What templates/host/data.sh does for installers. */
+function dataLinkLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readonly string[] {
+  const [folder = '', ...others] = new Set(plan.members.map(dataFolder));
+  const raftLog = `${others.length === 0 ? folder : 'DATA-FOLDER'}/${engineFor(plan).raftLogFolder}`;
+  return [
+    '',
+    'Without an installer, also create this link after the first start. Otherwise a member whose disk is not mounted can',
+    'start as a new, empty cluster without auth. Delete the link when you replace the member.',
+    '',
+    '```sh',
+    `rm -df ${dataLink} && ln -s ${quoteShellIfNeeded(raftLog)} ${dataLink}`,
+    '```',
+  ];
+}
+
 export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: number): InstallSteps {
   const { service, suffix, upkeepTimer, portalUnit } = layout;
   const portalMember = plan.portal?.member;
@@ -145,6 +160,7 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...renamingLines(layout),
       'To install the files with configuration management instead, keep their modes, make root their owner, install the',
       `programs that the units run, and enable ${enabled.map(markdownCode).join(', ')}.`,
+      ...dataLinkLines(plan, layout),
     ].join('\n'),
   };
 }
@@ -193,6 +209,7 @@ export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, i
       'To install the files with configuration management instead, keep their modes, make root their owner, and copy the',
       'manifest last.',
       ...(image.isBuilt ? imageImportLines(image) : []),
+      ...dataLinkLines(plan, layout),
     ].join('\n'),
   };
 }
