@@ -51,6 +51,11 @@ replay(
   'included 1 portal: remove-user ann; request ann reader; old-plan',
 );
 replay('local', 'an interrupted recovery is finished with member replace', 'etcd 3: abandon-recovery m2 replace');
+replay(
+  'local',
+  'the name of a user who was deleted from the plan can be requested',
+  'etcd 1 portal: prune-user ann; request ann reader',
+);
 replay('local', 'settings outlast a restore', 'included 3: configure 100000; restore; configure 200000');
 replay('servers', 'DIR/run is not needed', 'etcd 3: configure 100000; delete-run; revoke ann unspecified; deploy');
 replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');

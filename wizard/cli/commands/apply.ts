@@ -12,7 +12,7 @@ import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
 import { formatNames } from '../../operations/credentials/reconcile-report.js';
-import { verifyAllRevocations } from '../../operations/credentials/verify.js';
+import { releaseHeldNames, verifyAllRevocations } from '../../operations/credentials/verify.js';
 import { uploadCertificates } from '../../operations/deliver-certificates.js';
 import { isAutomatic } from '../../operations/edits/change.js';
 import { warnOfAlarms } from '../../operations/start/alarms.js';
@@ -123,7 +123,10 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
     reviewRevocations: revocationPrompt(context, given),
   });
   if (given.json === true) context.terminal.json({ dir: context.dir, steps: steps.map(stepJson) });
-  if (!isPortalOutdated) await uploadCertificates(workspace);
+  if (!isPortalOutdated) {
+    await uploadCertificates(workspace);
+    await releaseHeldNames(workspace);
+  }
   await warnOfOpenConnections(workspace);
   await reportChangesNotInEffect(
     workspace,

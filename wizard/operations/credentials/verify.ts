@@ -48,3 +48,11 @@ export async function verifyEndedCredentials(
 /** For commands that apply the whole plan: tries every revocation that is not confirmed yet. */
 export const verifyAllRevocations = (workspace: Workspace): Promise<readonly Verification[]> =>
   confirmAndReleaseNames(workspace, () => true);
+
+/** For commands that remove users without reporting verifications. The portal holds their names until members are tried. */
+export async function releaseHeldNames(workspace: Workspace): Promise<void> {
+  const { plan, dir, now } = workspace;
+  if (plan.portal === undefined) return;
+  const removals = await readRemovals(plan, dir, now());
+  if (removals.some(({ nameState }) => nameState === 'held')) await verifyAllRevocations(workspace);
+}
