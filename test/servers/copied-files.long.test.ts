@@ -44,7 +44,7 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
   await install();
   await until('the cluster matches', async () => (await admin.quorate('plan', '--live')).code === 0);
 
-  await edit('pki:', '  - { name: m2, host: 10.78.0.12 }\n  - { name: m3, host: 10.78.0.13 }\npki:');
+  await edit('access:', '  - { name: m2, host: 10.78.0.12 }\n  - { name: m3, host: 10.78.0.13 }\naccess:');
   t.regex((await admin.quorate('apply', '--live', '--yes')).stderr, /can only be added one at a time/);
   await admin.done('apply', '--yes');
   t.regex(await readFile(join(admin.dir, 'members/m2/etc/quorate/member.env'), 'utf8'), /CLUSTER_STATE="?existing/);
