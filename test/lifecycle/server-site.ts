@@ -155,6 +155,11 @@ export class ServerSite implements Site {
   }
 
   async close(): Promise<void> {
-    for (const teardown of this.#teardowns) await teardown();
+    const errors: unknown[] = [];
+    for (const teardown of this.#teardowns)
+      await Promise.resolve()
+        .then(teardown)
+        .catch((error) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
   }
 }

@@ -6,7 +6,9 @@ process.on(
   async ({ id, args, environment }: { id: string; args: string[]; environment: NodeJS.ProcessEnv }) => {
     for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
     Object.assign(process.env, environment);
-    process.send?.({ id, output: await runHere(args, 0, environment) });
+    const violations: string[] = [];
+    const output = await runHere(args, 0, environment, (message) => violations.push(message));
+    process.send?.({ id, output, violations });
   },
 );
 process.on('disconnect', () => process.exit());

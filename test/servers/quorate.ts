@@ -40,9 +40,17 @@ export function withCommandHost<Network extends AdminMachine>(
   const host = spawn(...network.admin(process.execPath, script), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const replies = new EventEmitter();
   const exited = new AbortController();
-  host.on('message', ({ id, output }: { id: string; output: Output }) => replies.emit(id, output));
+  const violations: string[] = [];
+  host.on('message', (reply: { id: string; output: Output; violations: string[] }) => {
+    violations.push(...reply.violations);
+    replies.emit(reply.id, reply.output);
+  });
   host.on('exit', (code) => exited.abort(new Error(`the command host exited with ${code}`)));
-  t.teardown(() => void host.kill());
+  t.teardown(() => {
+    host.kill();
+    // Only now, so that one run of a long journey shows all of them.
+    if (violations.length > 0) throw new Error(violations.join('\n'));
+  });
   return {
     ...network,
     async runCommand(args, environment) {

@@ -83,11 +83,13 @@ function gathered(): { readonly stream: NodeJS.WriteStream; readonly text: () =>
  * Tests of signals, standard input, locks between processes and the bundle need `quorate` instead.
  * @param daysAhead moves the command's clock; members and TLS keep the real one
  * @param environment QUORATE_ variables; it does not change `process.env`
+ * @param onViolation see `watchDir`
  */
 export async function runHere(
   args: readonly string[],
   daysAhead = 0,
   environment: NodeJS.ProcessEnv = {},
+  onViolation?: (message: string) => void,
 ): Promise<Ended> {
   const [stdout, stderr] = [gathered(), gathered()];
   const terminal = new Terminal({
@@ -100,7 +102,7 @@ export async function runHere(
   const { signal } = new AbortController();
   // As main.ts does: calls that are under way listen.
   setMaxListeners(0, signal);
-  const checkRefusal = watchDir(args, environment);
+  const checkRefusal = watchDir(args, environment, onViolation);
   let errorCode: string | undefined;
   const code = await runCli({
     args,

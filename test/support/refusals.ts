@@ -1,5 +1,6 @@
 // Every command that a test runs is held to one rule: a refusal leaves DIR as it was.
 
+import { fail } from 'node:assert';
 import { hash } from 'node:crypto';
 import fs, { type Dirent } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -28,6 +29,7 @@ const interruptionTexts = [
   /is still in the store/,
   /the change is saved/,
   /did not load the new certificates yet/,
+  /rolled back to the previous/,
   // apply revokes first, also if a member then fails to start.
   /not in the plan any more/,
 ];
@@ -39,7 +41,7 @@ const volatilePaths = /^(run|data|portal-state)$|\.mdb-lock$/;
 const gitignore = '.gitignore';
 
 /** What commands have observed at the members and hosts, and record for the next one. */
-const observations = ['localMembers', 'hasRun', 'lineage', 'unconfirmedRevocations'].map(
+const observations = ['localMembers', 'hasRun', 'lineage', 'unconfirmedRevocations', 'upkeep'].map(
   (name) => `${stateFile} ${name}`,
 );
 
@@ -131,11 +133,13 @@ function begin(dir: string): Command {
 
 /**
  * Call it before a command starts.
- * @returns a function to call with the command's error code, if any. It throws if the command refused and changed DIR.
+ * @param onViolation called if the command refused and changed DIR
+ * @returns a function to call with the command's error code, if any
  */
 export function watchDir(
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
+  onViolation: (message: string) => void = fail,
 ): (errorCode: string | undefined, stderr: string) => void {
   const option = args.includes('--dir') ? args[args.lastIndexOf('--dir') + 1] : undefined;
   const command = begin(resolve(option || environment.QUORATE_DIR || 'quorate'));
@@ -148,8 +152,6 @@ export function watchDir(
     if (args.includes('--new-keys') && stderr.includes(' is stopped: ')) return;
     const changed = changesBetween(before, new Map(fingerprintsIn(command.dir)));
     if (changed.length > 0)
-      throw new Error(
-        `quorate ${args.join(' ')} refused with ${errorCode}, but changed ${changed.join(', ')}:\n${stderr}`,
-      );
+      onViolation(`quorate ${args.join(' ')} refused with ${errorCode}, but changed ${changed.join(', ')}:\n${stderr}`);
   };
 }
