@@ -11,9 +11,15 @@ import { suiteOf, suites, testName } from './suites.mjs';
 const batchesAtOnce = 2 * availableParallelism();
 const passedRecord = 'dist/passed-tests.txt';
 
+/** Whether a comment of the file says so. @param {string} file @param {string} what @returns {boolean} */
+const needs = (file, what) => new RegExp(`^// Needs ${what}: `, 'm').test(readFileSync(file, 'utf8'));
+
+/** @param {readonly string[]} files @returns {boolean} */
+const runsAlone = (files) => files.some((file) => needs(file, 'the whole machine'));
+
 /** Files with the same key may share a process. @param {string} file @returns {string} */
 function batchKey(file) {
-  if (/^\/\/ Needs its own process: /m.test(readFileSync(file, 'utf8'))) return file;
+  if (needs(file, 'its own process')) return file;
   const suite = suiteOf(file);
   return [suite, ...dirname(testName(file)).split('/', suites[suite].folderDepth)].join('/');
 }
@@ -46,7 +52,7 @@ export async function runBatches(batches, resumes, run) {
   const passed = new Set(readFileSync(passedRecord, 'utf8').split('\n'));
   const remaining = batches.filter((files) => !files.every((file) => passed.has(file)));
   const results = [];
-  await pLimit(batchesAtOnce).map(remaining, async (files) => {
+  const runAndRecord = async (files) => {
     const began = performance.now();
     const { code, output } = await run(files);
     const seconds = Math.round((performance.now() - began) / 1000);
@@ -54,7 +60,10 @@ export async function runBatches(batches, resumes, run) {
     const heading = `[${results.length}/${remaining.length}] ${files.map(testName).join(' ')} (${seconds} s)`;
     process.stdout.write(`${heading}\n${output}\n`);
     if (code === 0) appendFileSync(passedRecord, `${files.join('\n')}\n`);
-  });
+  };
+  const sharing = remaining.filter((files) => !runsAlone(files));
+  await pLimit(batchesAtOnce).map(sharing, runAndRecord);
+  for (const files of remaining.filter(runsAlone)) await runAndRecord(files);
   return results;
 }
 

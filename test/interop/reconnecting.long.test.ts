@@ -1,3 +1,5 @@
+// Needs the whole machine: with a fraction of a core, the handshakes time out.
+
 import { join } from 'node:path';
 import { begin, down } from '../../bench/clusters.js';
 import { reconnectClients } from '../../bench/reconnecting.js';

@@ -1,4 +1,5 @@
 // The ways to get Quorate, as a user without root. They start from the last commit, not from the working tree.
+// Needs the whole machine: it runs `npm test`, which starts as many batches as the machine can take.
 
 import { readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';

@@ -55,7 +55,7 @@ interface Verdict {
 function installerVerdict({ plan, layout, member, release }: HostCheckInput, report: string): Verdict {
   const requirements = renderRequirements(hostRequirements({ plan, layout, member, release }));
   const line = '. "$0"; find_violations <(printf %s "$1") <(printf %s "$2")';
-  const output = execFileSync('bash', ['-euc', line, script, requirements, report], { encoding: 'utf8' });
+  const output = execFileSync('bash', ['--norc', '-euc', line, script, requirements, report], { encoding: 'utf8' });
   const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
   const textsOf = (severity: string): string[] =>
     rows.filter(([first]) => first === severity).map((row) => row.slice(1).join('; '));
