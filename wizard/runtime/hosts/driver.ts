@@ -19,7 +19,7 @@ import { asHostError, unusableHostsError } from '../ssh/connect.js';
 import { allowTunnels } from './allow-tunnels.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
-import { type HostProbe, parseHostFacts } from './facts.js';
+import { type HostFacts, type HostProbe, parseHostFacts } from './facts.js';
 import type { Host, HostContext } from './host.js';
 import { checkHost, hostWarnings, lacksAddress } from './host-checks.js';
 import { type DeployTarget, inspectHosts } from './inspection.js';
@@ -31,6 +31,10 @@ import { performSteps } from './steps.js';
 import { checkTakeOver } from './take-over.js';
 
 const maxCrashes = 3;
+
+/** Empty if the host does not respond: whether the member is healthy does not depend on SSH. */
+const readProcessFacts = async (host: Host): Promise<HostFacts> =>
+  parseHostFacts(await host.run('process').catch(() => ''));
 const crashPollMs = 2000;
 
 const starts = ({ kind }: RolloutStep): boolean =>
@@ -180,8 +184,7 @@ export class HostDriver implements RolloutDriver {
     const before = this.#started.has(name) ? 0 : facts.crashes;
     for (;;) {
       await delay(crashPollMs, undefined, { signal });
-      // Whether the member is healthy does not depend on SSH.
-      const { crashes, hasFailed } = parseHostFacts(await host.run('process').catch(() => ''));
+      const { crashes, hasFailed } = await readProcessFacts(host);
       const hint = 'the lines above show why';
       if (hasFailed) throw new WizardError('unhealthy', `${name} has exited`, { hint });
       if (crashes - before >= maxCrashes)
@@ -215,7 +218,7 @@ export class HostDriver implements RolloutDriver {
     for (const name of names) {
       const { host } = this.#target(name);
       const log = await describeLog(host);
-      const reason = await readExitReason(host).catch(() => undefined);
+      const reason = await readExitReason(host, await readProcessFacts(host)).catch(() => undefined);
       report.say(reason === undefined ? `the log of ${name} ${log}` : `${name} exited with: ${reason.text}`);
       const remedy = reason && hostRemedy(reason);
       hint ??= remedy && `on the host of ${name}, ${remedy}; then run the same command again`;

@@ -10,14 +10,18 @@ import type { MemberFault } from '../runtime.js';
 import { asHostError, connectAllOrThrow } from '../ssh/connect.js';
 import { withSshPool } from '../ssh/ssh-pool.js';
 import { deployedMembers } from './deployed.js';
+import type { HostFacts } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 
 /** After a crash, etcd prints 150 lines of stack traces, and 12 more for each core. */
 const exitLines = 5_000;
 
-export const readExitReason = async (host: Host): Promise<ExitReason | undefined> =>
-  lastExitReason((await host.run('log', [String(exitLines)])).split('\n'));
+/** Undefined unless the member has exited since it was last started on request: an earlier error may be repaired. */
+export async function readExitReason(host: Host, { crashes, hasFailed }: HostFacts): Promise<ExitReason | undefined> {
+  if (crashes === 0 && !hasFailed) return undefined;
+  return lastExitReason((await host.run('log', [String(exitLines)])).split('\n'));
+}
 
 async function classify({ dir, layout }: HostContext, { host, facts }: HostWithFacts): Promise<DataFacts> {
   const { member } = host;
@@ -26,7 +30,7 @@ async function classify({ dir, layout }: HostContext, { host, facts }: HostWithF
     return hadData ? { state: 'lost', why: `${layout.dataFolder(member)} is empty` } : { state: 'never-started' };
   }
   if (facts.installation?.state !== 'installed') return { state: 'damaged', why: 'it is not installed on its host' };
-  const reason = facts.crashes > 0 || facts.hasFailed ? await readExitReason(host) : undefined;
+  const reason = await readExitReason(host, facts);
   // The included store says the same of a damaged file and of one that it may not open. A restart corrects the owner.
   const isDenied = facts.hasWrongDataOwner && reason?.text.endsWith('is unreadable') === true;
   return {
