@@ -1,5 +1,6 @@
 // inspect -> observe -> preflight -> plan -> confirm -> execute
 
+import { hasAdminFiles } from '../dir/admin-files.js';
 import { withLock } from '../dir/lock.js';
 import { WizardError } from '../errors/errors.js';
 import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
@@ -65,7 +66,10 @@ async function planAndExecute(
   const needsCluster =
     scopes.has('membership') || planRollout(desired, offline.members, scopes).phases.flat().some(startsMember);
   const addresses = plan.members.map((member) => facts.find((each) => each.member === member)?.present ?? member);
-  const { members, versions } = needsCluster ? await observeUntilStable(workspace, addresses, facts) : offline;
+  // A dry run may precede root's first certificate.
+  const canAsk = options.dryRun !== true || (await hasAdminFiles(workspace.dir));
+  const { members, versions } =
+    needsCluster && canAsk ? await observeUntilStable(workspace, addresses, facts) : offline;
   const rollout = { ...planRollout(desired, members, scopes), facts };
 
   const changed = rollout.phases.flat().filter((step) => startsMember(step) && step.scope !== 'certificates');

@@ -31,7 +31,7 @@ export const releaseCallbacks = ({
   report,
 }: Pick<Session, 'signal' | 'report'>): Pick<ReleaseRequest, 'signal' | 'say' | 'warn' | 'progress'> => ({
   signal,
-  say: report.say,
+  say: (text) => report.sayOnce(text),
   warn: (text) => report.warnOnce(text),
   progress: report.progress,
 });

@@ -8,6 +8,7 @@ import { formatRelease } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
 import type { RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
+import { checkHostsFirst } from '../../deploy/check-first.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
 import type { Change } from '../../edits/change.js';
@@ -86,6 +87,11 @@ export const hostMembers: MemberPhase = {
             return { changes: refused, unknown: [] };
           });
     return { changes: [...changes, ...added.map(joinChange)], unknown };
+  },
+
+  async check(workspace, release) {
+    const { plan, dir, runtime } = workspace;
+    if (!(await runtime.driver.isDeployed(dir))) await checkHostsFirst(workspace, { members: plan.members, release });
   },
 
   async apply(workspace, release) {

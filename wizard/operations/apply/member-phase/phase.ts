@@ -41,6 +41,8 @@ export interface ChangeList {
 export interface MemberPhase {
   /** Changes nothing. */
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
+  /** Runs the checks that `list` has left out, before any file is written. */
+  check?(workspace: Workspace, release: ReleaseOptions): Promise<void>;
   /** Runs once DIR matches the plan. @returns an error to report after the other phases, if some members were left out */
   apply(workspace: Workspace, release: ReleaseOptions): Promise<WizardError | undefined>;
 }

@@ -30,12 +30,14 @@ import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
   readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
+  /** Called once the plan's edits are accepted, before anything is asked or written. Reject to abort. */
+  readonly check?: (() => Promise<void>) | undefined;
 }
 
 /** Like `applyPlanFiles`, and removes the users who are missing from the plan. @throws WizardError `plan-refused` */
 export async function applyWholePlan(
   workspace: Workspace,
-  { reviewRevocations, ...options }: WholePlanOptions,
+  { reviewRevocations, check, ...options }: WholePlanOptions,
 ): Promise<readonly ApplyStep[]> {
   const { plan, dir, now, report, runtime } = workspace;
   throwRefusals(await findRefusedEdits(workspace));
@@ -43,10 +45,9 @@ export async function applyWholePlan(
     for (const { warning = '' } of await findLockouts(workspace, await observeLiveMembers(workspace)))
       report.warnOnce(warning);
   const revoke = await usersMissingFromPlan(plan, dir, now());
-  if (revoke.length > 0) {
-    await refuseOldPlan(workspace);
-    await reviewRevocations(revoke);
-  }
+  if (revoke.length > 0) await refuseOldPlan(workspace);
+  await check?.();
+  if (revoke.length > 0) await reviewRevocations(revoke);
   return applyPlanFiles(workspace, { deletesUsers: true, ...options, revoke });
 }
 
