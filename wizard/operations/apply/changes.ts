@@ -100,7 +100,7 @@ export async function listChanges(
   if (refusedInputs.length > 0) return refuse(refusedInputs);
 
   const phase = await memberPhaseOf(workspace, live);
-  // One after the other: building the hosts' release blocks this thread, and would use up the timeouts of requests.
+  // Sequentially: building the hosts' release blocks this thread, and would use up the timeouts of requests.
   const access = await listAccessChanges(workspace, live, options);
   const members = await phase.list(workspace, { ...observed, ...options });
   const changes = [
