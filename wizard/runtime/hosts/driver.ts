@@ -31,11 +31,11 @@ import { performSteps } from './steps.js';
 import { checkTakeOver } from './take-over.js';
 
 const maxCrashes = 3;
+const crashPollMs = 2000;
 
 /** Empty if the host does not respond: whether the member is healthy does not depend on SSH. */
 const readProcessFacts = async (host: Host): Promise<HostFacts> =>
   parseHostFacts(await host.run('process').catch(() => ''));
-const crashPollMs = 2000;
 
 const starts = ({ kind }: RolloutStep): boolean =>
   ['start', 'restart', 'take-over', 'force-new-cluster'].includes(kind);
