@@ -29,6 +29,7 @@ const interruptionTexts = [
   /is still in the store/,
   /the change is saved/,
   /did not load the new certificates yet/,
+  /stopped after [1-9]\d* of \d+ steps/,
   /rolled back to the previous/,
   // apply revokes first, also if a member then fails to start.
   /not in the plan any more/,
