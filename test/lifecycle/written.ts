@@ -62,6 +62,10 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
   ],
   servers: [
     {
+      title: 'a deployment that is not confirmed writes, issues and revokes nothing',
+      text: 'etcd 1: refused-deploy setting; refused-deploy san; refused-deploy no-user=ann; edit deploy san no-user=ann',
+    },
+    {
       title: 'revocations with a host down, during a partition, and by a second administrator',
       text: `included 3: add-user bob writer; add-user cy root; stop-host m2; revoke ann unspecified; partition m3;
         remove-user bob; repair; second-admin cy`,

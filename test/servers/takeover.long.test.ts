@@ -49,7 +49,6 @@ async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<Takeov
   const adopted = await admin.quorate('adopt', '--endpoints', `https://${first.address}:2379`, ...ca.options('admin'));
   t.is(adopted.code, 2, adopted.stderr);
   await admin.done('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
-  await admin.done('apply');
   return { admin, booted, first, readPlan: () => readFile(join(admin.dir, 'quorate.yaml'), 'utf8') };
 }
 

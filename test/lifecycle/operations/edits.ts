@@ -11,6 +11,7 @@ import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../pl
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { type Args, combine, type Operation, unchanged, when } from './operation.js';
+import { inPlan } from './users.js';
 
 const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
 
@@ -174,6 +175,28 @@ export const editOperations = {
         if (code !== 1 || !refusedEdits[refused]?.reason.test(stderr))
           throw new Violation('convergence', `the edit is not refused: ${stdout}${stderr}`);
       });
+      await writeFile(file, original);
+    },
+  },
+
+  /** A script needs `--yes` to change hosts. */
+  'refused-deploy': {
+    weight: 1,
+    duringOutage: 'may-wait',
+    site: 'servers',
+    isEvent: true,
+    choices(model) {
+      const edits = ['setting', 'san', ...inPlan(model).map((name) => `no-user=${name}`)];
+      return when(hasCommands(model) && !model.hadOutage, combine(edits));
+    },
+    next: unchanged,
+    async run(world, edits) {
+      const { operator, site } = world;
+      const file = join(operator.dir, 'quorate.yaml');
+      const original = await readFile(file);
+      await writeEdits(world, edits);
+      const args = site.deployArgs.filter((arg) => arg !== '--yes');
+      await expectUnchanged(world, 'a refused deploy', ['members', 'files'], () => operator.expectRefusal(args));
       await writeFile(file, original);
     },
   },

@@ -22,7 +22,7 @@ import { confirmChange } from '../prompts/ask.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
-import { reviewRollout } from './deploy-review.js';
+import { checkPreview, reviewRollout } from './deploy-review.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 
@@ -78,7 +78,8 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     keepAccess: given.keepAccess === true,
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
-    review: (rollout, added) => reviewRollout(context, given, rollout, added),
+    checkPreview: (preview) => checkPreview(context, given, preview),
+    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated: [] }),
     onDeployed(deployment) {
       if (given.json === true) terminal.json(rolloutJson(deployment));
     },

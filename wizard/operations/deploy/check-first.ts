@@ -1,20 +1,52 @@
-import { computePendingSteps } from '../../artifacts/apply.js';
+import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
 import { WizardError } from '../../errors/errors.js';
+import type { Member } from '../../plan/plan.js';
+import type { PlannedRollout } from '../../rollout/rollout.js';
 import type { Workspace } from '../../workspace.js';
-import { type DeployOptions, deploy } from './deploy.js';
+import { stepsOfMember } from '../apply/member-phase/phase.js';
+import { deployWithTakeover } from '../takeover/takeover.js';
+import type { DeployOptions } from './deploy.js';
+
+export interface RolloutPreview {
+  readonly rollout: PlannedRollout;
+  /** The members that join afterwards. */
+  readonly added: readonly Member[];
+  /** The members that also get files which are not written yet, such as certificates. */
+  readonly outdated: readonly Member[];
+}
+
+export interface CheckOptions extends DeployOptions {
+  /** Throws what `review` would throw without asking. */
+  readonly checkPreview?: (preview: RolloutPreview) => void;
+}
+
+/** A dry run renders the settings, units and manifest itself. */
+function getsOtherFiles({ dir, runtime }: Workspace, steps: readonly ApplyStep[], member: Member): boolean {
+  const rendered = runtime.layout.files(member, dir).map(({ path }) => path);
+  return stepsOfMember(steps, member.name).some(({ artifact }) => !rendered.includes(artifact.path));
+}
 
 /**
- * Plans the rollout before DIR's files are written, so that a host that is refused leaves DIR as it was. Without pending
- * files, the rollout's own checks are early enough.
+ * Plans the rollout before DIR's files are written, so that a refusal leaves DIR as it was. If there is nothing to write,
+ * the rollout's own checks are early enough.
+ * @param revoke the users whose certificates are about to be revoked
  * @throws like `deploy`
  */
-export async function checkHostsFirst(workspace: Workspace, { review: _, ...options }: DeployOptions): Promise<void> {
+export async function checkHostsFirst(
+  workspace: Workspace,
+  { checkPreview, ...options }: CheckOptions,
+  revoke: readonly string[] = [],
+): Promise<void> {
   const { plan, dir, now, runtime } = workspace;
-  // A takeover has its own checks, which need the new certificates.
-  if ((await runtime.driver.foreignMembers(dir)).length > 0) return;
-  if ((await computePendingSteps(plan, dir, now())).length === 0) return;
+  const steps = await computePendingSteps(plan, dir, now());
+  if (steps.length + revoke.length === 0 && options.replaceCa !== true) return;
+  const outdated = options.members.filter((member) => revoke.length > 0 || getsOtherFiles(workspace, steps, member));
   try {
-    await deploy(workspace, { ...options, dryRun: true });
+    await deployWithTakeover(workspace, {
+      ...options,
+      dryRun: true,
+      review: async (rollout, added) => checkPreview?.({ rollout, added, outdated }),
+    });
   } catch (error) {
     // Removed users have to be revoked even while SSH fails.
     const isUnreachable = error instanceof WizardError && error.code === 'host-failed';

@@ -7,7 +7,6 @@ import { withDirLedger } from '../../dir/authority.js';
 import type { PlanEdit } from '../../dir/plan-store.js';
 import { editPlan, previewPlanEdit } from '../../dir/plan-store.js';
 import type { Reporter } from '../../dir/session.js';
-import { withSay } from '../../dir/session.js';
 import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
 import type { Plan } from '../../plan/plan.js';
 import { changeScopes } from '../../runtime/driver.js';
@@ -61,15 +60,17 @@ async function readNewTrust({ dir }: Workspace, imported: OldMember['revocations
 function reportAccount(report: Reporter, { member: { name }, outcomes }: Account): void {
   const labels = (wanted: Outcome['kind']): string =>
     escapeInvisible(outcomes.flatMap(({ kind, label }) => (kind === wanted ? label : [])).join(', '));
-  if (labels('kept') !== '') report.say(`${name} keeps: ${labels('kept')}`);
-  report.say(`${name} gets the plan's equivalent of: ${labels('replaced')}`);
+  if (labels('kept') !== '') report.sayOnce(`${name} keeps: ${labels('kept')}`);
+  report.sayOnce(`${name} gets the plan's equivalent of: ${labels('replaced')}`);
   for (const { kind, label, reason } of outcomes)
-    if (kind === 'lost') report.warn(escapeInvisible(`${name} loses ${label}: ${reason}`));
+    if (kind === 'lost') report.warnOnce(escapeInvisible(`${name} loses ${label}: ${reason}`));
 }
 
 /** Reports what a takeover does, and changes nothing. @returns undefined if no member runs as it was set up */
 async function planTakeover(workspace: Workspace, options: DeployOptions) {
-  const { plan, dir, report } = workspace;
+  const { plan, dir, report, runtime } = workspace;
+  if (options.onlyCertificates === true || !runtime.layout.hasMemberFiles) return undefined;
+  if ((await runtime.driver.foreignMembers(dir)).length === 0) return undefined;
   const found = await withSshPool(workspace, () => readOldMembers(workspace, options));
   if (found.length === 0) return undefined;
   const revocations = new Map(found.flatMap(({ old }) => [...old.revocations]));
@@ -86,10 +87,11 @@ async function planTakeover(workspace: Workspace, options: DeployOptions) {
   const changed = found.map(({ member, old, version }) => {
     const account = accountForSettings(withSuites, member, old.settings, version);
     reportAccount(report, account);
-    for (const line of describeTrustChanges(plan, member, old, trust)) report.warn(escapeInvisible(line));
+    for (const line of describeTrustChanges(plan, member, old, trust)) report.warnOnce(escapeInvisible(line));
     return account.member;
   });
-  if (revocations.size > 0) report.say(`the revocation list keeps ${pluralize(revocations.size, 'entry', 'entries')}`);
+  if (revocations.size > 0)
+    report.sayOnce(`the revocation list keeps ${pluralize(revocations.size, 'entry', 'entries')}`);
   const { shared, members } = shareDirectives(withSuites, changed);
   const edit: PlanEdit = (text) => members.reduce(withMemberSettings, withClusterDirectives(addSuites(text), shared));
   return { edit, revocations };
@@ -100,19 +102,9 @@ export async function deployWithTakeover(workspace: Workspace, options: DeployOp
   const { dir, now } = workspace;
   const takeover = await planTakeover(workspace, options);
   if (takeover === undefined) return deploy(workspace, options);
-  // Both runs have the same preflight warnings.
-  const said = new Set<string>();
-  const sayOnce = (line: string): void => {
-    if (!said.has(line)) workspace.report.say(line);
-    said.add(line);
-  };
   const run = (plan: Plan, overrides: Pick<DeployOptions, 'dryRun' | 'review'>): Promise<Deployment> => {
     const members = plan.members.filter(({ name }) => options.members.some((member) => member.name === name));
-    return deploy(openWorkspace({ ...workspace, report: withSay(workspace.report, sayOnce) }, plan), {
-      ...options,
-      ...overrides,
-      members,
-    });
+    return deploy(openWorkspace(workspace, plan), { ...options, ...overrides, members });
   };
   const preview = await run(await previewPlanEdit(dir, takeover.edit), { dryRun: true });
   if (options.dryRun === true) return preview;

@@ -1,13 +1,14 @@
 import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
-import { isSignedBy, readCertificates, readText } from '#pki';
+import { type Certificate, isSignedBy, readCertificates, readText, rootOf } from '#pki';
+import { readSigningCa } from '../../certificates/ca.js';
 import { withRootClient } from '../../client/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
+import { adminFiles, usesAdoptedFiles } from '../../dir/admin-files.js';
 import { adoptedMembers } from '../../dir/adoption.js';
-import { kitFiles } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { hasPeerNetwork, type Member, peerEndpoint, peerUrl, rootUserAndRole } from '../../plan/plan.js';
+import { hasPeerNetwork, type Member, peerEndpoint, peerUrl } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { HostContext } from './host.js';
 import type { DeployTarget } from './inspection.js';
@@ -47,8 +48,22 @@ export async function checkTakeOver(
   for (const { member } of foreign) {
     const { error } = await requestHealth({ endpoint: { host: member.host, port: member.clientPort }, signal });
     if (error === undefined)
-      report.say(`warning: ${member.name} will reject clients without a certificate of its CA, which it accepts now`);
+      report.warnOnce(`${member.name} will reject clients without a certificate of its CA, which it accepts now`);
   }
+}
+
+/**
+ * The first check precedes root's kit. It uses the adopted client certificate if DIR's CA has issued that, and otherwise
+ * leaves the request to the second check.
+ */
+async function readPeerProbe(dir: string): Promise<{ cas: readonly Certificate[]; credentials?: Credentials }> {
+  const { ca, certificate, key } = await adminFiles(dir);
+  const signer = await readSigningCa(dir);
+  const cas = [rootOf(signer), ...(await readCertificates(join(dir, ca)))];
+  if (certificate === undefined || key === undefined) return { cas };
+  const cert = await readText(join(dir, certificate));
+  if ((await usesAdoptedFiles(dir)) && !isSignedBy({ pem: cert }, signer.certificate)) return { cas };
+  return { cas, credentials: { cert, key: await readText(join(dir, key)) } };
 }
 
 async function peerFinding(
@@ -65,18 +80,14 @@ async function peerFinding(
   if (url.startsWith('http:')) return `the other members connect to it without TLS, at ${url}`;
   if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
   const endpoint = peerEndpoint(member);
-  const files = kitFiles(rootUserAndRole);
-  const cas = await readCertificates(join(dir, files.ca));
+  const { cas, credentials } = await readPeerProbe(dir);
   const { chain } = await tlsHandshake({ endpoint, signal });
   if (chain.length === 0 && hasPeerNetwork(member))
     return `this machine can't reach ${url} to check its peer certificate, not even through SSH`;
   if (!chain.some((each) => cas.some((ca) => isSignedBy({ pem: each.toString() }, ca))))
     return `its peer certificate was not issued by the CA in ${dir}`;
+  if (credentials === undefined) return undefined;
   // etcd accepts a member's certificate from that member's addresses only. This one has none.
-  const credentials: Credentials = {
-    cert: await readText(join(dir, files.certificate)),
-    key: await readText(join(dir, files.key)),
-  };
   const { error } = await requestHealth({ endpoint, credentials, signal });
   return error === undefined ? undefined : `it rejects certificates of the CA in ${dir}: ${error.message}`;
 }

@@ -31,7 +31,7 @@ export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'delet
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
   readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
   /** Called once the plan's edits are accepted, before anything is asked or written. Reject to abort. */
-  readonly check?: (() => Promise<void>) | undefined;
+  readonly check?: ((revoke: readonly string[]) => Promise<void>) | undefined;
 }
 
 /** Like `applyPlanFiles`, and removes the users who are missing from the plan. @throws WizardError `plan-refused` */
@@ -46,7 +46,7 @@ export async function applyWholePlan(
       report.warnOnce(warning);
   const revoke = await usersMissingFromPlan(plan, dir, now());
   if (revoke.length > 0) await refuseOldPlan(workspace);
-  await check?.();
+  await check?.(revoke);
   if (revoke.length > 0) await reviewRevocations(revoke);
   return applyPlanFiles(workspace, { deletesUsers: true, ...options, revoke });
 }
