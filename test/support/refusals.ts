@@ -46,14 +46,10 @@ const observations = ['localMembers', 'hasRun', 'lineage', 'unconfirmedRevocatio
   (name) => `${stateFile} ${name}`,
 );
 
+const ledgers = ['pki/ledger.mdb', 'pki-old/ledger.mdb', 'pki-next/ledger.mdb'];
+
 /** Commands copy a portal's new records into these before they decide. Their own changes also show in kits, the CRL or the plan. */
-const portalCopies = [
-  historyFile,
-  `${stateFile} portalKeys`,
-  'pki/ledger.mdb',
-  'pki-old/ledger.mdb',
-  'pki-next/ledger.mdb',
-];
+const portalCopies = [historyFile, `${stateFile} portalKeys`, ...ledgers];
 
 const roster = `${stateFile} users`;
 
@@ -151,7 +147,10 @@ export function watchDir(
     if (interruptionTexts.some((text) => text.test(stderr))) return;
     // A leak is recorded although the rotation has to wait for a member.
     if (args.includes('--new-keys') && stderr.includes(' is stopped: ')) return;
-    const changed = changesBetween(before, new Map(fingerprintsIn(command.dir)));
+    // Before it decides, a rotation tests its previous stage with short-lived certificates, and records those.
+    const probed = args.includes('--finish') ? ledgers : [];
+    const after = new Map(fingerprintsIn(command.dir));
+    const changed = changesBetween(before, after).filter((path) => !probed.includes(path));
     if (changed.length > 0)
       onViolation(`quorate ${args.join(' ')} refused with ${errorCode}, but changed ${changed.join(', ')}:\n${stderr}`);
   };
