@@ -37,7 +37,8 @@ export async function writeExport(files: readonly ExportedFile[], options: Write
   return placed.map(({ path }) => path);
 }
 
-async function refuseProtected(path: string, dir: string): Promise<void> {
+/** @throws WizardError `usage` if the file is in a folder that Quorate manages */
+export async function refuseProtected(path: string, dir: string): Promise<void> {
   const [real, kept] = await Promise.all([realPath(path), realPath(dir)]);
   const folder = protectedFolders.find((each) => real.startsWith(join(kept, each) + sep));
   if (folder === undefined) return;

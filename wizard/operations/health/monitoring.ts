@@ -24,7 +24,7 @@ import {
 } from '#templates';
 import { readKnownChains } from '../../certificates/ca-checks.js';
 import type { ExportedFile } from '../../certificates/export/formats.js';
-import { writeExport } from '../../certificates/export/write.js';
+import { refuseProtected, writeExport } from '../../certificates/export/write.js';
 import { issueAdHocCertificate } from '../../certificates/issue-one.js';
 import { type ManagedCertificate, readManagedCertificates } from '../../certificates/managed.js';
 import { renewManagedCertificates } from '../../certificates/renew.js';
@@ -66,6 +66,7 @@ export async function writeMonitoringFiles(
 ): Promise<{ readonly files: readonly string[]; readonly notAfter: Date }> {
   const { dir, folder } = options;
   await refuseOthers(folder, plan);
+  await refuseProtected(join(folder, monitoringFiles.configuration), dir);
   const { notAfter } = await freshCertificate(options, plan);
   const files = await filesFor(monitoredOf(plan, dir, notAfter), dir);
   const isNewFolder = !(await pathExists(folder));
