@@ -145,6 +145,8 @@ export function watchDir(
     running.delete(command);
     if (errorCode === undefined || interruptions.has(errorCode) || command.overlapped) return;
     if (interruptionTexts.some((text) => text.test(stderr))) return;
+    // Upkeep does all of its tasks, and then reports those that failed.
+    if (args.includes('upkeep') && errorCode === 'unhealthy') return;
     // A leak is recorded although the rotation has to wait for a member.
     if (args.includes('--new-keys') && stderr.includes(' is stopped: ')) return;
     // Before it decides, a rotation tests its previous stage with short-lived certificates, and records those.
