@@ -84,3 +84,32 @@ for (const value of ['a\nExecStartPre=/bin/id', 'a\0', 'a\r']) {
     t.throws(() => certificateUnits({ ...certificates, files: [value] }), { instanceOf: TemplateError });
   });
 }
+
+test("a directive of the plan adds to the unit's lists, and replaces its other values", (t) => {
+  const lists = {
+    Unit: ['Documentation', 'Wants', 'After', 'RequiresMountsFor'],
+    Service: [
+      'ExecStartPre',
+      'EnvironmentFile',
+      'RestartPreventExitStatus',
+      'ReadWritePaths',
+      'CapabilityBoundingSet',
+      'AmbientCapabilities',
+      'RestrictAddressFamilies',
+      'RestrictNamespaces',
+      'SystemCallArchitectures',
+      'SystemCallFilter',
+    ],
+  };
+  const linesOf = (name: string, directives: object): string[] =>
+    memberUnit({ ...unit, dataFolder: '/mnt/data', lowPort: true, directives })
+      .split('\n')
+      .filter((line) => line.startsWith(`${name}=`));
+  for (const [section, names] of Object.entries(lists))
+    for (const name of names) {
+      const own = linesOf(name, {});
+      t.not(own.length, 0, name);
+      t.deepEqual(linesOf(name, { [section]: { [name]: 'added' } }), [...own, `${name}=added`]);
+    }
+  t.deepEqual(linesOf('Restart', { Service: { Restart: 'no' } }), ['Restart=no']);
+});

@@ -79,3 +79,11 @@ test.serial('closing the store ends a large snapshot without waiting for its rea
     t.throws(() => source.read(0, 1), { code: 'snapshot-damaged' });
   });
 });
+
+test.serial('pages are reused after a large snapshot', async (t) => {
+  const { backend, rewrite, copy } = await largeStore(t);
+  await backend.withSnapshot(copy, async (source) => void source.read(0, 1));
+  const before = backend.size;
+  for (let commit = 0; commit < 20; commit++) await rewrite(10);
+  t.true(backend.size - before < 100 * rowBytes);
+});

@@ -397,6 +397,9 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
         systemd: { Service: { MemoryMax: '4G' } },
       },
     }),
+    plans(`${filesOnly} --name=shop --log-level warn`, {
+      cluster: { name: 'shop', settings: { 'log-level': 'warn' } },
+    }),
     plans(`--hosts ${host} --no-ssh --days 90d`, {
       pki: { certDays: 90, longLived: undefined },
       access: { users: [{ longLived: undefined }] },

@@ -104,6 +104,7 @@ test.serial('an invitation replaces the access of an earlier one until the user 
   await done('invite kim --read /shpo/ --until 2097-01-31');
   t.regex((await done('invite kim --read /shop/')).stderr, /earlier link no longer works/);
   t.deepEqual(await stored('kim'), ['kim-reader: read /shop/']);
+  await done('user grant kim --read /brief/ --until 2096-01-31');
   await done('invite kim --withdraw');
   await done('invite kim --role team');
   t.deepEqual(await stored('kim'), [team]);

@@ -84,3 +84,14 @@ for (const [state, file, change, error] of [
     await run(t, site.dir, 'cert crl --renew');
     await run(t, site.dir, 'cert renew app');
   });
+
+test.serial("a retired CA's damaged ledger stops issuing, but not revoking", async (t) => {
+  const site = await createSite(t);
+  for (const line of ['cert rotate-ca --yes', 'cert rotate-ca --finish --yes']) await attempt(site, line);
+  const retired = readdirSync(site.dir, { recursive: true, encoding: 'utf8' }).find((path) =>
+    /retired.*ledger\.mdb$/.test(path),
+  );
+  damage(join(site.dir, retired ?? ''));
+  t.regex(await attempt(site, 'cert issue client eve'), /retired.*ledger\.mdb is damaged/);
+  t.regex(await attempt(site, 'cert revoke app --reason key-compromise --yes'), /the revocation list has 1 entry/);
+});

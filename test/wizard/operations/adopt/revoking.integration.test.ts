@@ -1,6 +1,10 @@
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { recordRemovalOfAdoptedUsers } from '../../../../wizard/dir/adoption.js';
+import { findNameRisks } from '../../../../wizard/dir/name-risks.js';
 import type { Verification } from '../../../../wizard/probes/verification.js';
+import { execute } from '../../../support/programs.js';
+import { runHere } from '../../../support/quorate.js';
 import { adopted, handMade, test } from './adopted.js';
 
 const results = ({ verifications }: { readonly verifications: readonly Verification[] }): string[] =>
@@ -86,4 +90,18 @@ test('a member that does not respond is not verified, and the others are', async
     'n1 certificate-rejected confirmed',
     'n2 certificate-rejected unverified',
   ]);
+});
+
+test("a removed user's name is at risk until all of their found certificates are revoked", async (t) => {
+  const { cluster, dir, adopt } = await handMade(t, { auth: 'certificate' });
+  const [first, second] = [join(cluster.pki, 'app.crt'), join(cluster.pki, 'second.crt')];
+  const signer = ['-CA', cluster.clientCa.certificate, '-CAkey', cluster.clientCa.key];
+  const subject = ['-subj', '/CN=app', '-config', '/dev/null', '-key', join(cluster.pki, 'app.key')];
+  await execute('openssl', ['req', '-x509', ...subject, ...signer, '-set_serial', '77', '-out', second]);
+  await adopt();
+  await recordRemovalOfAdoptedUsers(dir, ['app'], false);
+  for (const file of [first, second]) {
+    await runHere(['cert', 'revoke', file, '--reason', 'superseded', '--yes', '--dir', dir]);
+    t.like(await findNameRisks(dir, ['app'], new Date()), [{ hasUnknownCertificate: file === first }]);
+  }
 });
