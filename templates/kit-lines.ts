@@ -67,6 +67,7 @@ export QUORATE_KIT_FOLDER=${folder === undefined ? '"$PWD"' : quoteShell(folder)
 # A copy of this folder uses its own files. Only bash and zsh know which file they are sourcing.
 test -r ${inKit(`${user}.env`)} || export QUORATE_KIT_FOLDER="$PWD"
 ! command -v declare >/dev/null || eval 'test ! -f "\${BASH_SOURCE:-$0}" || QUORATE_KIT_FOLDER=$(CDPATH= cd -- "$(dirname -- "\${BASH_SOURCE:-$0}")" >/dev/null && pwd)'
+test ! -L ${inKit('.scheduled')} || test -e ${inKit('.scheduled')} || echo "warning: this kit's renewal job uses another folder; if you have moved the kit, run in its folder: sh renew.sh --daily" >&2
 . ${inKit(`${user}.env`)}
 export ETCDCTL_CACERT=${inKit('ca.crt')} ETCDCTL_CERT=${inKit(`${user}.crt`)} ETCDCTL_KEY=${inKit(`${user}.key`)}
 `;

@@ -31,11 +31,27 @@ quote() {
 name=
 for file in *.env; do [ ! -f "./${file%.env}.key" ] || name=${file%.env}; done
 [ -n "$name" ] || fail "$PWD is not a client kit"
-job=quorate-renew-$(printf %s "$PWD" | cksum | cut -d' ' -f1)
 uid=$(id -u)
 user=$(id -un 2>/dev/null) || user=$uid
 if [ "$uid" = 0 ]; then units=/etc/systemd/system; else units=${XDG_CONFIG_HOME:-${HOME:-}/.config}/systemd/user; fi
-plist=${HOME:-}/Library/LaunchAgents/$job.plist
+
+# Sets $job and $plist to those of the kit in the folder $1.
+select_job() {
+  job=quorate-renew-$(printf %s "$1" | cksum | cut -d' ' -f1)
+  plist=${HOME:-}/Library/LaunchAgents/$job.plist
+}
+select_job "$PWD"
+
+remove_job() { remove_systemd; remove_launchd; remove_cron; }
+
+# The link .scheduled points to the script that the job runs, so it breaks when the kit is moved.
+has_moved() { [ -L .scheduled ] && [ ! -e .scheduled ]; }
+
+# A copy of a kit must not stop the job of its original.
+forget_earlier_job() {
+  if has_moved; then (select_job "$(dirname "$(readlink .scheduled)")" && remove_job); fi
+  rm -f .scheduled
+}
 
 # Gives the files that root creates to the kit's owner, whose job could not read them otherwise.
 give_to_owner() {
@@ -89,10 +105,13 @@ schedule() {
   trap 'rm -rf .first-run' EXIT
   trap 'exit 1' HUP INT TERM
   : >.first-run/requested
+  forget_earlier_job
+  # Some file systems have no links.
+  ln -s "$PWD/renew.sh" .scheduled 2>/dev/null || true
   "install_$scheduler"
   for other in systemd launchd cron; do [ "$other" = "$scheduler" ] || "remove_$other"; done
   case $PWD in /tmp/* | /private/tmp/* | /var/tmp/* | /run/* | /dev/shm/*)
-    warn "the system cleans up this folder; run sh renew.sh --stop, move the kit, and run sh renew.sh --daily there" ;;
+    warn "the system cleans up this folder; move the kit, and run sh renew.sh --daily there" ;;
   esac
 }
 
@@ -349,7 +368,8 @@ while [ $# -gt 0 ]; do
   case $1 in
     --daily) daily=yes ;;
     --cron) daily=yes scheduler=cron ;;
-    --stop) remove_systemd; remove_launchd; remove_cron; exit ;;
+    --stop) remove_job; forget_earlier_job; exit ;;
+    --help | -h) sed -n '2,/^set /s/^# \{0,1\}//p' renew.sh; exit ;;
     --if-due)
       if mv .first-run/requested .first-run/started 2>/dev/null; then report_first_run; exit; fi
       [ -e .reload-due ] || [ -z "$(find "./$name.crt" -mmin -1200)" ] || exit 0 ;;
@@ -360,6 +380,9 @@ while [ $# -gt 0 ]; do
   shift
 done
 for tool in curl openssl; do has "$tool" || fail "this machine lacks $tool; install that, and try again" 127; done
+if [ -z "$daily" ] && has_moved; then
+  warn "this kit has moved, so its job no longer renews it; run: sh $(quote "$PWD/renew.sh") --daily"
+fi
 used_address=$address
 read_address "$address"
 finish_key_replacement

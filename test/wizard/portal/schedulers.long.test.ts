@@ -18,25 +18,55 @@ if sys.argv[1] == 'load':
 `,
 };
 
+/** @returns the environment */
+function imitateMac(home: string): Record<string, string> {
+  mkdirSync(join(home, 'bin'));
+  for (const [name, text] of Object.entries(macCommands)) writeFileSync(join(home, 'bin', name), text, { mode: 0o755 });
+  return { HOME: home, PATH: `${home}/bin:${process.env.PATH}` };
+}
+
 judge('python3', 'curl', 'openssl').serial('a launchd agent is reported only after it has renewed', async (t) => {
   const here = await portalHere(t);
   const { home } = here;
   const { folder } = await joined(t, here, 'ann');
-  mkdirSync(join(home, 'bin'));
-  for (const [name, text] of Object.entries(macCommands)) writeFileSync(join(home, 'bin', name), text, { mode: 0o755 });
+  const environment = imitateMac(home);
   const renew = (place: string, options: string) => {
     cpSync(folder, join(home, place), { recursive: true });
-    return shell(`sh '${home}/${place}/renew.sh' ${options}`, {
-      HOME: home,
-      PATH: `${home}/bin:${process.env.PATH}`,
-      MINE: '1',
-    });
+    return shell(`sh '${home}/${place}/renew.sh' ${options}`, { ...environment, MINE: '1' });
   };
   t.regex((await renew('Downloads/ann', '--daily')).stderr, /macOS denies .* move this folder/);
   t.regex((await renew('R&D', '--daily')).stdout, /renews this kit while \S+ is logged in/);
   t.regex((await renew('R&D', "--daily --reload 'printenv MINE'")).stderr, /first renewal by the launchd .* failed/);
   await renew('R&D', '--stop');
   t.deepEqual(readdirSync(join(home, 'Library/LaunchAgents')), []);
+});
+
+judge('python3', 'curl', 'openssl').serial('a moved kit replaces its job, and a copy leaves it alone', async (t) => {
+  const here = await portalHere(t);
+  const { home } = here;
+  const { folder } = await joined(t, here, 'ann');
+  const environment = imitateMac(home);
+  const run = async (line: string): Promise<string> => (await shell(`cd '${home}' && ${line}`, environment)).stderr;
+  const agents = (): string[] => readdirSync(join(home, 'Library/LaunchAgents'));
+  const use = (place: string): Promise<string> => run(`cd '${place}' && . ./load.sh && sh renew.sh`);
+  await run(`mv '${folder}' first && sh first/renew.sh --daily`);
+  const [first] = agents();
+  t.notRegex(await use('first'), /moved/);
+
+  await run('cp -R first copy && sh copy/renew.sh --stop');
+  t.deepEqual(agents(), [first]);
+
+  await run("mv first 'my kit'");
+  const warnings = await use('my kit');
+  t.regex(warnings, /renewal job uses another folder/);
+  await run(/no longer renews it; run: (.*)/.exec(warnings)?.[1] ?? 'false');
+  t.is(agents().length, 1);
+  t.not(agents()[0], first);
+  t.notRegex(await use('my kit'), /moved/);
+
+  await run("mv 'my kit' last && sh last/renew.sh --stop");
+  t.deepEqual(agents(), []);
+  t.regex(await run('sh last/renew.sh --help >&2'), /^Renews this client kit.*--portal ADDRESS/s);
 });
 
 const taskCommands = `
