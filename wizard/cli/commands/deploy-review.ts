@@ -2,6 +2,7 @@
 
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
+import { formatNames } from '../../operations/credentials/reconcile-report.js';
 import type { RolloutPreview } from '../../operations/deploy/check-first.js';
 import { describeDowngrades } from '../../operations/deploy/deploy.js';
 import type { Member } from '../../plan/plan.js';
@@ -39,12 +40,15 @@ const changesOf = ({ phases }: PlannedRollout) => phases.flat().filter(({ kind }
 function printSteps(
   { terminal }: Context,
   given: Options<'deploy'>,
-  { rollout, added, outdated }: RolloutPreview,
+  { rollout, added, outdated, revoke }: RolloutPreview,
 ): void {
   // With --yes, progress messages name the steps.
   const say = given.yes === true && given.dryRun !== true ? terminal.detail : terminal.say;
   for (const line of hostLines(rollout, outdated)) say(line);
   if (changesOf(rollout).length > 0) for (const line of rolloutLines(rollout)) say(line);
+  if (outdated.length > 0)
+    say(`${outdated.map(({ name }) => name).join(', ')}: upload new certificates or other files`);
+  if (revoke.length > 0) say(`revoke the certificates of ${formatNames(revoke)}, whom the plan no longer has`);
   for (const { name, host } of added) say(`${name} (${host}): joins as a learner, then votes`);
   for (const line of deferredLines(rollout.deferred)) terminal.say(`deferred on ${line}`);
   if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');

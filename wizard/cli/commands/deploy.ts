@@ -79,7 +79,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
     checkPreview: (preview) => checkPreview(context, given, preview),
-    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated: [] }),
+    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated: [], revoke: [] }),
     onDeployed(deployment) {
       if (given.json === true) terminal.json(rolloutJson(deployment));
     },

@@ -13,6 +13,8 @@ export interface RolloutPreview {
   readonly added: readonly Member[];
   /** The members that also get files which are not written yet, such as certificates. */
   readonly outdated: readonly Member[];
+  /** The users whose certificates are about to be revoked. */
+  readonly revoke: readonly string[];
 }
 
 export interface CheckOptions extends DeployOptions {
@@ -29,7 +31,6 @@ function getsOtherFiles({ dir, runtime }: Workspace, steps: readonly ApplyStep[]
 /**
  * Plans the rollout before DIR's files are written, so that a refusal leaves DIR as it was. If there is nothing to write,
  * the rollout's own checks are early enough.
- * @param revoke the users whose certificates are about to be revoked
  * @throws like `deploy`
  */
 export async function checkHostsFirst(
@@ -45,7 +46,7 @@ export async function checkHostsFirst(
     await deployWithTakeover(workspace, {
       ...options,
       dryRun: true,
-      review: async (rollout, added) => checkPreview?.({ rollout, added, outdated }),
+      review: async (rollout, added) => checkPreview?.({ rollout, added, outdated, revoke }),
     });
   } catch (error) {
     // Removed users have to be revoked even while SSH fails.
