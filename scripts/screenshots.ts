@@ -60,7 +60,7 @@ async function captureWizard(browser: Browser): Promise<void> {
   await choose(shell, 'Install it now', 'Install');
   await shell.ends();
   // Without the shell's own lines, and the warning that depends on the Node.js of this machine.
-  const screen = shell.colored().replace(/^.*(?:#1$|\[exit 0\]|no security fixes for Node).*\n/gm, '\u001b[0m');
+  const screen = shell.colored().replace(/^.*(?:#1$|\[exit 0\]|Node\.js \d+ gets no security).*\n/gm, '\u001b[0m');
   const page = await browser.newPage({ deviceScaleFactor: 1.5 });
   const style = 'display:inline-block;margin:0;padding:20px;background:#0d1117;color:#e6edf3;font:14px/1.4 monospace';
   await page.setContent(`<pre style="${style}">${toHtml(`$ quorate\n${screen.trimEnd()}`)}</pre>`);

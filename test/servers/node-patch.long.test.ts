@@ -59,6 +59,8 @@ upkeep: { onHosts: true }
 
     useMirror('');
     const [, ...words] = found[0]?.next.split(' ') ?? [];
+    const preview = await admin.done(...words, '--dry-run');
+    t.is(preview.includes(`Node.js ${defaultNodeVersion})`), engine === 'included', preview);
     await admin.done(...words, '--yes');
     t.deepEqual(await findOutdated(), []);
     for (const unit of engine === 'etcd' ? ['quorate-portal'] : ['quorate', 'quorate-portal']) {

@@ -47,7 +47,7 @@ export function film(
       .replace(/[ \t]+$/gm, '')
       // Without colours, progress is printed instead of redrawn, but only on a slow machine.
       .replace(/^\[\d+\/\d+\] .*\n/gm, '')
-      .replace(/^warning: no security fixes for Node\.js[^\n]*\n/m, '')
+      .replace(/^warning: this machine's Node\.js \d+ gets no[^\n]*\n/m, '')
       .replace(/,\s+which\s+is\s+not\s+running\s+here$/gm, '')
       .replace(/^note: this machine can't build .*\n/gm, '')
       .replace(/^checking demo\n/gm, '')

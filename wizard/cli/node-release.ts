@@ -13,7 +13,7 @@ export function nodeEndOfLifeWarning(version: string, now: Date): string | undef
   const end = releases.find(([each]) => each === major)?.[1];
   if (end === undefined || now < new Date(end)) return undefined;
   const next = releases.at(-1)?.[0];
-  return `no security fixes for Node.js ${major} since ${end}${next === major ? '' : `; install Node.js ${next}`}`;
+  return `this machine's Node.js ${major} gets no security fixes${next === major ? '' : `; install Node.js ${next}`}`;
 }
 
 /** @param now decides which releases are outdated */

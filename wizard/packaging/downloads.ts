@@ -60,7 +60,7 @@ async function downloadVerified(archive: PublishedArchive, options: DownloadOpti
   const path = join(cacheFolder(), `${program}-v${version}`, name);
   if (await pathExists(path)) return path;
   const base = `${server.replace(/\/$/, '')}/v${version}`;
-  const { downloadBytes } = await import('./http.js');
+  const { downloadBytes, NotFoundError } = await import('./http.js');
   const download = (file: string, responseMs?: number): Promise<Buffer> => {
     const url = `${base}/${file}`;
     progress(`downloading ${withoutCredentials(url)}`);
@@ -68,7 +68,8 @@ async function downloadVerified(archive: PublishedArchive, options: DownloadOpti
       (cause: NodeJS.ErrnoException) => {
         signal.throwIfAborted();
         const what = `can't download ${withoutCredentials(url)}: ${cause.message || cause.code}`;
-        throw new UnavailableError('engine-missing', what, { cause, hint });
+        const advice = cause instanceof NotFoundError ? `check that version ${version} exists; ${hint}` : hint;
+        throw new UnavailableError('engine-missing', what, { cause, hint: advice });
       },
     );
   };
@@ -113,7 +114,8 @@ export function downloadEtcd(version: string, cpu: string, options: DownloadOpti
 /** Reads an archive, and verifies it if the list of checksums `sumsFile` lies beside it. @throws WizardError `engine-missing` */
 export async function readVerified(path: string, sumsFile = nodeSums): Promise<Buffer> {
   const content = await readFile(path).catch((cause: Error) => {
-    throw new WizardError('engine-missing', `can't read ${path}: ${cause.message}`, { path, cause });
+    const hint = /^(v?\d+(\.\d+)?|latest|lts)$/.test(path) ? 'a version needs all three numbers' : 'name a file';
+    throw new WizardError('engine-missing', `can't read ${path}: ${cause.message}`, { path, cause, hint });
   });
   const sum = findChecksum(await readFile(join(dirname(path), sumsFile), 'utf8').catch(() => ''), basename(path));
   if (sum === undefined || sum === hash('sha256', content)) return content;

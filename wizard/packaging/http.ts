@@ -10,6 +10,8 @@ const defaultResponseTimeoutMs = 30_000;
 const maxRedirects = 5;
 const maxBytes = 256 * 1024 ** 2;
 
+export class NotFoundError extends Error {}
+
 function get(url: URL, signal: AbortSignal, responseTimeoutMs: number): Promise<IncomingMessage> {
   const proxy = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname) ? '' : getProxyForUrl(url.href);
   // Destroying the request does not close a connection to a proxy that has not responded.
@@ -42,6 +44,7 @@ export async function downloadBytes(
     const { statusCode = 0, headers } = response;
     if (statusCode === 200) return readAtMost(response, maxBytes, () => new Error('it is too large'));
     response.destroy();
+    if (statusCode === 404) throw new NotFoundError('HTTP status 404');
     if (statusCode >= 400 || headers.location === undefined) throw new Error(`HTTP status ${statusCode}`);
     const next = new URL(headers.location, url);
     if (url.protocol === 'https:' && next.protocol !== 'https:') throw new Error('it redirects to a URL without TLS');

@@ -7,6 +7,8 @@ export interface ReleaseName {
   readonly id: string;
   /** Empty if it is unknown. */
   readonly version: string;
+  /** Absent for etcd, and for an image that was built elsewhere. */
+  readonly nodeVersion?: string;
 }
 
 /** A release of Quorate that a host has. */
@@ -15,8 +17,6 @@ export interface InstalledRelease extends ReleaseName {
 }
 
 export interface Release extends ReleaseName {
-  /** Absent for etcd, and for an image that was built elsewhere. */
-  readonly nodeVersion?: string;
   /** As `uname -m` prints it. Absent for an image that the kubelet pulls. */
   readonly architecture?: string;
   readonly requirements?: LibraryRequirements;
@@ -68,8 +68,9 @@ export function memoizeArchive(pack: () => Promise<Uint8Array>): () => Promise<A
   };
 }
 
-/** `0.1.0 (ab12cd34)`: builds of one version differ in their hash. */
-export function formatRelease({ id, version }: ReleaseName): string {
+/** `0.1.0 (ab12cd34, Node.js 24.1.0)`: builds of one version differ in their hash. */
+export function formatRelease({ id, version, nodeVersion }: ReleaseName): string {
   const [, build] = /[-@]([0-9a-f]{8})$/.exec(id) ?? [];
-  return version === '' ? id : `${version} (${build ?? id})`;
+  const node = nodeVersion === undefined ? '' : `, Node.js ${nodeVersion}`;
+  return version === '' ? id : `${version} (${build ?? id}${node})`;
 }

@@ -74,7 +74,7 @@ judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs 
   };
   const run = (...args: readonly string[]) => execute(process.execPath, [main, ...args], { env: environment });
   await t.throwsAsync(run('init', '--etcd', '3.5.0', '--yes'), {
-    message: /can't download http:\/\/mirror\.invalid\S+: HTTP status 404/,
+    message: /can't download http:\/\/mirror\.invalid\S+: HTTP status 404\nhint: check that version 3\.5\.0 exists/,
   });
   t.false(existsSync(environment.QUORATE_DIR));
   const { stdout } = await run('init', '--engine', 'etcd', '--for', 'coredns', '--dry-run');
