@@ -84,7 +84,7 @@ function installParagraphs({ members, release, firstOptions }: InstallGuide): re
 }
 
 const authParagraphs = ({ startsWithAuth }: InstallGuide): readonly string[] => [
-  '## 3. Enable auth',
+  startsWithAuth ? '## 3. Verify auth' : '## 3. Enable auth',
   startsWithAuth
     ? "The members start with the plan's users, and with auth enabled. This step verifies that."
     : '**Until this step, any client with a certificate from this CA can read and write all keys.**',
@@ -97,7 +97,8 @@ const inviteCommand = 'quorate invite NAME --role ROLE --dir ..';
 const portalOnHost: readonly string[] = [
   codeBlock(inviteCommand),
   'Invited users get their certificates from a web server, the portal. The first invitation adds it to the files of one\n' +
-    "host. Write the installers again, run the one for that host, and open the portal's port, by default 8443.",
+    "host, and names that host. Write the installers again, run the one for that host, and open the portal's port,\n" +
+    'by default 8443.',
 ];
 
 const portalOnThisMachine: readonly string[] = [
@@ -112,7 +113,8 @@ const accessParagraphs = ({ manifestFolder }: InstallGuide): readonly string[] =
   'Each user in the plan, `../quorate.yaml`, has a folder in `../users/` with a certificate, its key and a README.\n' +
     'Copy this client kit to the machine that needs access. To send a person a link instead, invite them:',
   ...(manifestFolder === undefined ? portalOnHost : portalOnThisMachine),
-  "To end a user's access, run `quorate user remove NAME --dir ..`.",
+  "To end a user's access, run `quorate user remove NAME --dir ..`. That deletes the user at once. Then write and run\n" +
+    'the installers again, so that the members also reject the revoked certificate.',
 ];
 
 function backupParagraphs({ hostBackups, manifestFolder }: InstallGuide): readonly string[] {
@@ -135,7 +137,7 @@ function backupParagraphs({ hostBackups, manifestFolder }: InstallGuide): readon
 
 const changeParagraphs = ({ isLongLived, tuning }: InstallGuide): readonly string[] => [
   '## Change the cluster',
-  'Edit the plan, `../quorate.yaml`. If you have changed only users and roles, run `quorate apply --dir ..`.\n' +
+  'Edit the plan, `../quorate.yaml`. If you have only added users or changed roles, run `quorate apply --dir ..`.\n' +
     '**Every other change takes effect only when you run new installers.** That includes settings, and revoked or\n' +
     'renewed certificates. Write the installers again:',
   codeBlock(writeCommand([])),
