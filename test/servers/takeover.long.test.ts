@@ -73,7 +73,6 @@ for (const each of takeoverCases)
     const { kept, lost = {}, variables = [], warnings = [] } = each;
     const { admin, first, readPlan } = await adoptOnServers(t, each);
     t.deepEqual(await workingClients(first), [...kept, ...Object.keys(lost)].sort());
-    await admin.done('cert', 'renew', '--check');
 
     const plan = await readPlan();
     const { stderr } = await admin.quorate('deploy');
@@ -87,6 +86,8 @@ for (const each of takeoverCases)
     t.notRegex(stderr, /top-secret/);
     t.is(await readPlan(), plan);
 
+    await admin.done('apply');
+    await admin.done('cert', 'renew', '--check');
     await admin.done('deploy', '--yes');
     t.deepEqual(await workingClients(first), kept.toSorted());
     const environment = (await first.run('cat /proc/$(pidof etcd)/environ')).split('\0');
