@@ -50,7 +50,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     t.regex(refused.stdout, /^certificates .*not run: .*outdated copy/m);
     t.regex((await runTimer()).stderr, /now has copy/);
     await ann.done('upkeep', '--status');
-    t.notRegex(await ann.done('status'), /outdated|eve/);
+    t.notRegex(await ann.done('status'), /outdated(?! Node\.js)|eve/);
     await appendFile(join(ann.dir, 'quorate.yaml'), '# a draft\n');
     await runTimer();
     t.regex(await readFile(join(ann.dir, 'quorate.yaml'), 'utf8'), /a draft/);

@@ -22,9 +22,11 @@ ExecStart=etcd --data-dir=/srv/data --cert-file=/home/tls/localhost.crt --key-fi
   --listen-client-urls=https://127.0.0.1:2379 --advertise-client-urls=https://127.0.0.1:2379
 `,
     );
-    const state = await host.run('systemctl daemon-reload; systemctl restart store; systemctl is-active store || true');
+    await host.run('systemctl daemon-reload; systemctl restart store || true');
+    // The unit can be active for a moment before etcd fails, so only a response counts.
+    const response = await host.run('curl -sk --max-time 30 https://127.0.0.1:2379/version || true');
     const report = await host.run(`quorate doctor ${unit} 2>&1 || true`);
-    t.is(report.includes('accepts these settings'), state === 'active\n', report);
+    t.is(report.includes('accepts these settings'), response.includes('etcdserver'), report);
     return report;
   };
   const report = await check('');

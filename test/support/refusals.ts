@@ -30,6 +30,8 @@ const interruptionTexts = [
   /the change is saved/,
   /did not load the new certificates yet/,
   /stopped after [1-9]\d* of \d+ steps/,
+  // The first step of a rollout uploads the release and runs it.
+  /does not run on these hosts/,
   /rolled back to the previous/,
   // apply revokes first, also if a member then fails to start.
   /not in the plan any more/,

@@ -4,7 +4,8 @@ import { appliedCluster, rootClient } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
 
-const many = 120;
+/** Enough that a busy machine has steps left after both interruptions. */
+const many = 300;
 const steps = 4 * many;
 
 const declared = `access:
@@ -24,15 +25,18 @@ const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
   writeFileSync(file, declared);
   const client = rootClient(t, cluster);
   const apply = ['access', 'apply', '--file', file, '--passwords', cluster.at('passwords')];
-  const roles = async (): Promise<number> => (await client.auth.roleList()).filter((role) => /^r\d/.test(role)).length;
+  const created = async (): Promise<number> => {
+    const names = await Promise.all([client.auth.roleList(), client.auth.userList()]);
+    return names.flat().filter((name) => /^[ru]\d/.test(name)).length;
+  };
   const killed = cluster.start(apply);
-  await eventually('some roles are there', async () => (await roles()) || undefined);
+  await eventually('some roles are there', async () => (await created()) || undefined);
   killed.kill('SIGKILL');
   t.is((await killed.ended).code, null);
   t.is((await cluster.run(['access', 'plan', '--file', file])).code, 2);
-  const before = await roles();
+  const before = await created();
   const applying = cluster.start(apply);
-  await eventually('more roles are there', async () => (await roles()) > before || undefined);
+  await eventually('more are there', async () => (await created()) > before || undefined);
   for (const name of ['m2', 'm3']) process.kill(cluster.pid(name) ?? 0, 'SIGKILL');
   const { code, stderr } = await applying.ended;
   t.is(code, 1, stderr);
