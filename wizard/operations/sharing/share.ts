@@ -42,6 +42,8 @@ export interface SharingOptions {
 
 const author = (): string => `${currentUsername()}@${hostname()}`;
 
+const digestOfDir = async (dir: string): Promise<string> => digestOf(await sharedEntries(dir));
+
 async function hostsOf(session: Session, plan: Plan, isDeployment = false): Promise<SharedHosts | undefined> {
   const runtime = runtimeFor(plan);
   return isDeployment || (await runtime.driver.isManaged(session.dir))
@@ -101,7 +103,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   const hosts = await hostsOf(session, plan);
   const headers = await ownHeaders(dir, hosts);
   const last = await readLastDirCopy(dir);
-  const digest = await digestOf(await sharedEntries(dir));
+  const digest = await digestOfDir(dir);
   const known = Math.max(last?.sequence ?? 0, ...[...headers.values()].map((header) => header?.sequence ?? 0));
   const sequence = digest === last?.digest ? last.sequence : known + 1;
   const id = copyId(sequence, digest);
@@ -138,6 +140,18 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   for (const { message } of failures) report.say(`warning: the copy of DIR was not stored: ${message}`);
 }
 
+/**
+ * A failed command may have recorded a revocation. But neither an outdated DIR nor a refused plan may replace the newest
+ * copy, and a refusal changes nothing.
+ * @param before the digest of DIR when the command began
+ */
+async function storesAfterFailure(error: unknown, dir: string, before: string | undefined): Promise<boolean> {
+  const code = error instanceof WizardError ? error.code : undefined;
+  if (code === 'stale-dir' || isRefusedEdit(error)) return false;
+  // Upkeep delivers earlier copies even if another of its tasks keeps failing.
+  return code === 'unhealthy' || before !== (await digestOfDir(dir));
+}
+
 /** @throws WizardError `busy`, `stale-dir`, and what `run` throws */
 export async function withSharedDir<Result>(
   session: Session,
@@ -156,11 +170,12 @@ export async function withSharedDir<Result>(
       if (next !== undefined && keys !== undefined)
         await withLock(dir, { signal }, () => storeCopy(session, next, keys));
     };
+    // The command itself reports damaged files.
+    const before = await digestOfDir(dir).catch(() => undefined);
     const result = await run().catch(async (error: unknown) => {
-      // Also after a failure, since a revocation may have been recorded. But neither an outdated DIR nor a refused
-      // plan may replace the newest copy.
-      if (!(error instanceof WizardError && error.code === 'stale-dir') && !isRefusedEdit(error))
-        await store().catch(({ message }: Error) => report.say(`warning: the copy of DIR was not stored: ${message}`));
+      await storesAfterFailure(error, dir, before)
+        .then((stores) => (stores ? store() : undefined))
+        .catch(({ message }: Error) => report.say(`warning: the copy of DIR was not stored: ${message}`));
       throw error;
     });
     await store().catch((cause: Error) => {
