@@ -2,8 +2,8 @@
 
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
+import type { RolloutPreview } from '../../operations/apply/member-phase/check-first.js';
 import { formatNames } from '../../operations/credentials/reconcile-report.js';
-import type { RolloutPreview } from '../../operations/deploy/check-first.js';
 import { describeDowngrades } from '../../operations/deploy/deploy.js';
 import type { Member } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';

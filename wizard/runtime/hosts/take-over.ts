@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
-import { type Certificate, isSignedBy, readCertificates, readText, rootOf } from '#pki';
-import { readSigningCa } from '../../certificates/ca.js';
+import { authorityState, type Certificate, isSignedBy, readCertificates, readText, rootOf } from '#pki';
 import { withRootClient } from '../../client/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
 import { adminFiles, usesAdoptedFiles } from '../../dir/admin-files.js';
 import { adoptedMembers } from '../../dir/adoption.js';
+import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasPeerNetwork, type Member, peerEndpoint, peerUrl } from '../../plan/plan.js';
@@ -58,8 +58,10 @@ export async function checkTakeOver(
  */
 async function readPeerProbe(dir: string): Promise<{ cas: readonly Certificate[]; credentials?: Credentials }> {
   const { ca, certificate, key } = await adminFiles(dir);
-  const signer = await readSigningCa(dir);
-  const cas = [rootOf(signer), ...(await readCertificates(join(dir, ca)))];
+  const signer = await authorityState(join(dir, pkiFolder));
+  const trusted = await readCertificates(join(dir, ca));
+  if (signer.state !== 'whole') return { cas: trusted };
+  const cas = [rootOf(signer), ...trusted];
   if (certificate === undefined || key === undefined) return { cas };
   const cert = await readText(join(dir, certificate));
   if ((await usesAdoptedFiles(dir)) && !isSignedBy({ pem: cert }, signer.certificate)) return { cas };

@@ -8,13 +8,13 @@ import { formatRelease } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
 import type { RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
-import { checkHostsFirst } from '../../deploy/check-first.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
 import type { Change } from '../../edits/change.js';
 import { refusedChange } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
 import { findWorkByHand } from './by-hand.js';
+import { checkHostsFirst } from './check-first.js';
 import type { ChangeList, MemberPhase } from './phase.js';
 import { changeOfMembers, joinChange, restartChanges, stepsOfMember } from './phase.js';
 

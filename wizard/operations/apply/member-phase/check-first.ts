@@ -1,11 +1,11 @@
-import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
-import { WizardError } from '../../errors/errors.js';
-import type { Member } from '../../plan/plan.js';
-import type { PlannedRollout } from '../../rollout/rollout.js';
-import type { Workspace } from '../../workspace.js';
-import { stepsOfMember } from '../apply/member-phase/phase.js';
-import { deployWithTakeover } from '../takeover/takeover.js';
-import type { DeployOptions } from './deploy.js';
+import { type ApplyStep, computePendingSteps } from '../../../artifacts/apply.js';
+import { WizardError } from '../../../errors/errors.js';
+import type { Member } from '../../../plan/plan.js';
+import type { PlannedRollout } from '../../../rollout/rollout.js';
+import type { Workspace } from '../../../workspace.js';
+import type { DeployOptions } from '../../deploy/deploy.js';
+import { deployWithTakeover } from '../../takeover/takeover.js';
+import { stepsOfMember } from './phase.js';
 
 export interface RolloutPreview {
   readonly rollout: PlannedRollout;
