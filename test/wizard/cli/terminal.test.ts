@@ -12,7 +12,7 @@ function printed(stream: { isTTY: boolean; columns: number }): string {
   const stdout = Object.assign(new PassThrough(), stream);
   const options = { stdout, stderr: stdout, stdin: process.stdin, colors: false, plain: true };
   new Terminal(options as unknown as ConstructorParameters<typeof Terminal>[0]).table(rows, ['TERM']);
-  return String(stdout.read());
+  return String(stdout.read(stdout.readableLength));
 }
 
 test('a table omits its optional columns only on a terminal that is too narrow', (t) => {
@@ -34,7 +34,7 @@ test('a terminal gets the result, the warnings and three next steps; a script ge
     for (const step of ['b', 'c', 'd']) terminal.next(step);
     terminal.warn('late');
     terminal.showNextSteps();
-    return String(stdout.read());
+    return String(stdout.read(stdout.readableLength));
   };
   t.is(output(true), '✔ done\nwarning: late\n\nNext\n  - a:\n      quorate up\n  - b\n  - c\n');
   t.regex(output(true, true), /detail.*- d\n$/s);
