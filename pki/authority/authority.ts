@@ -156,7 +156,7 @@ export class Authority implements AuthorityChain {
   }
 
   /** @internal A certificate with which to try whether servers reject this revoked one. It is not recorded again. */
-  standInFor(revoked: Pick<LedgerEntry, 'serial' | 'notAfter'>, key: KeyObject): Promise<string> {
+  standInFor(revoked: Pick<LedgerEntry, 'serial' | 'subject' | 'notAfter'>, key: KeyObject): Promise<string> {
     assert(this.ledger.revocationOf(revoked.serial), 'a serial number is only used twice if it is revoked');
     return signStandIn(this, this.#issuer, revoked, key);
   }

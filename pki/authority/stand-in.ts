@@ -19,13 +19,14 @@ export const standInName = 'quorate revocation probe';
 export async function signStandIn(
   chain: AuthorityChain,
   issuer: Issuer,
-  { serial, notAfter }: Pick<LedgerEntry, 'serial' | 'notAfter'>,
+  { serial, subject, notAfter }: Pick<LedgerEntry, 'serial' | 'subject' | 'notAfter'>,
   key: KeyObject,
 ): Promise<string> {
   const { signCertificate } = await loadSigningModule();
   const template = {
     serial,
-    commonName: standInName,
+    // etcd's HTTP gateway treats certificates without a common name differently.
+    ...(subject === '' ? { commonName: '', organization: standInName } : { commonName: standInName }),
     names: [],
     issuedAs: 'client',
     profile: resolveProfile('client'),

@@ -71,7 +71,7 @@ export async function applyDeclaredAccess(
   const { site, prune, operator, dir, signal } = options;
   const { auth } = site.client;
   const steps = flattenPhases(phases);
-  await site.checkReadmission?.(steps.flatMap((step) => (step.does === 'add-user' ? step.user : [])));
+  await site.checkSteps?.(steps);
   const passwords = await newPasswords(options, steps);
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
   await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);

@@ -16,7 +16,7 @@ import { permissionEventsAfter, permissionEventsBefore } from './permission-log.
 import { applyAccess } from './reconcile.js';
 import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
 import type { EncryptedStore } from './records/sealed.js';
-import { type AccessPhase, planAccessPhases } from './steps.js';
+import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from './steps.js';
 
 /** What one party knows about access, and where it logs. */
 export interface AccessSite {
@@ -27,8 +27,8 @@ export interface AccessSite {
   readonly signal: AbortSignal;
   readonly earlierUsers?: UsersAtRevision | undefined;
   read(): Promise<Authorities>;
-  /** Rejects if these removed users must not be created again. */
-  checkReadmission?(names: readonly string[]): Promise<void>;
+  /** Rejects steps that would give access to the holder of another certificate. */
+  checkSteps?(steps: readonly AccessStep[]): Promise<void>;
   /** @returns the whole history */
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
 }
@@ -120,7 +120,7 @@ export async function applyAccessChange(
 ): Promise<AccessFacts> {
   const { client, store, signal } = site;
   const { facts, phases, decisions, target } = change;
-  await site.checkReadmission?.([...target.users.keys()].filter((name) => !facts.store.users.has(name)));
+  await site.checkSteps?.(flattenPhases(phases));
   const decided = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
   const records = new Map(facts.records);
   const revisions = new Map(change.revisions);

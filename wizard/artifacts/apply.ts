@@ -9,6 +9,7 @@ import { takeLock } from '../dir/lock.js';
 import { finishCaSwap } from '../dir/rotation-stage.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
+import { checkNamelessCertificate } from '../probes/gateway-user.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { ignoredModes, ignoresModes } from '../util/file-modes.js';
@@ -157,6 +158,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     for (const note of notes) say(note);
   };
   try {
+    if (steps.some(createsNamelessCertificate)) await checkNamelessCertificate(options);
     await prepare(run, steps);
     await options.beforeWriting?.();
     const wasUnprotected = await protectFromGit(dir, plan);
@@ -186,6 +188,9 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     await run.close();
   }
 }
+
+const createsNamelessCertificate = ({ action, artifact }: ApplyStep): boolean =>
+  action === 'create' && 'request' in artifact && artifact.request.commonName === '';
 
 /** Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key. */
 async function prepare(run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {

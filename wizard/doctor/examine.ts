@@ -36,6 +36,7 @@ import {
   doctorSkippedFinding,
   toDoctorFindings,
 } from './finding.js';
+import { exposedGatewayFindings } from './gateway.js';
 import { keyTypeFindings } from './key-type.js';
 import { type DoctorContext, examineLive, type OfAccess } from './live.js';
 import { withIntendedRevocations } from './revoked.js';
@@ -103,7 +104,11 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
         const ofCertificates = await withDirLedger({ dir }, (ledger) =>
           userCertificateFindings(facts.store, ledger, plan, now()),
         );
-        return [...accessDriftFindings(facts), ...ofCertificates];
+        return [
+          ...accessDriftFindings(facts),
+          ...ofCertificates,
+          ...(await exposedGatewayFindings({ ...around, plan })),
+        ];
       });
     const live = down ? [] : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);

@@ -222,6 +222,7 @@ const ownReasons = {
   'flags-exclude': 'etcd does not start with both flags',
   'gateway-refused':
     "the JSON gateway connects to its own member with the server certificate, which doesn't have that name",
+  'gateway-exposed': "clients of the HTTP API have another user's permissions, without a password",
   'gateway-unusable': 'clients of the HTTP API, such as Patroni and curl, fail, although etcdctl works',
   'user-missing': 'with auth enabled, the common name of a client certificate is the name of its user',
   'data-in-memory': 'a reboot deletes the data, and the cluster rejects the empty member',

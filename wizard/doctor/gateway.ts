@@ -3,8 +3,18 @@
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { fetchPage, type TlsCredentials } from '../client/pages.js';
+import { renderHint } from '../errors/hints.js';
+import { verifyGatewayNeedsPassword } from '../probes/gateway-user.js';
+import type { RevocationTarget } from '../probes/members.js';
+import { summarizeVerifications } from '../probes/verification.js';
 import { parseJson } from '../util/input.js';
-import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
+import {
+  type DoctorFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorSkippedFinding,
+  doctorWarningFinding,
+} from './finding.js';
 
 const timeoutMs = 3_000;
 
@@ -44,4 +54,12 @@ export async function gatewayFindings(
   const hint =
     'it signs in with the server certificate, which needs the usage clientAuth, and a CA in --trusted-ca-file';
   return [doctorInfoFinding('gateway-unusable', endpoint, what, hint)];
+}
+
+export async function exposedGatewayFindings(target: RevocationTarget): Promise<DoctorFinding[]> {
+  return summarizeVerifications(await verifyGatewayNeedsPassword(target)).map((summary) =>
+    summary.outcome === 'refuted'
+      ? doctorErrorFinding('gateway-exposed', 'the cluster', summary.text, renderHint(summary.hint))
+      : doctorWarningFinding('gateway-exposed', 'the cluster', summary.text),
+  );
 }

@@ -12,6 +12,8 @@ export interface ProbeTarget extends Pick<Session, 'dir' | 'signal'> {
   readonly plan: Plan;
 }
 
+export type RevocationTarget = ProbeTarget & Pick<Session, 'now'>;
+
 /** One member, as a probe sees it. */
 export interface ProbedMember {
   readonly member: Member;

@@ -5,7 +5,8 @@ import { WizardError } from '../errors/errors.js';
 import { command, renderHint } from '../errors/hints.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { enforcementSteps, isAccepted, probeRevocations, type RevocationTarget } from './revocations.js';
+import type { RevocationTarget } from './members.js';
+import { enforcementSteps, isAccepted, probeRevocations } from './revocations.js';
 import { membersOf } from './verification.js';
 
 const refusal = (name: string, why: string, otherwise: string): WizardError =>

@@ -18,6 +18,7 @@ import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { type Admission, isAdmitted, noCertificate, tryAdmission } from './admission.js';
+import { findBorrowedUser, gatewayUserRemedy } from './gateway-user.js';
 import {
   maxProbes,
   membersWithoutClientCertificates,
@@ -25,11 +26,10 @@ import {
   type ProbedMember,
   type ProbeTarget,
   probeMembers,
+  type RevocationTarget,
 } from './members.js';
 import { readRolesAt } from './users.js';
 import { confirmed, refuted, type Verification } from './verification.js';
-
-export type RevocationTarget = ProbeTarget & Pick<Session, 'now'>;
 
 /** During a rotation, a certificate is tried with the CA that issued it. */
 async function groupByCaFolder(dir: string, entries: readonly LedgerEntry[]): Promise<Map<string, LedgerEntry[]>> {
@@ -59,7 +59,7 @@ export async function expectRejection(session: Session, plan: Plan, revoked: rea
     if (own.length === 0) continue;
     await withDirAuthority(session, folder, async (authority) => {
       for (const { serial, subject, notAfter } of own) {
-        const cert = await authority.standInFor({ serial, notAfter }, key);
+        const cert = await authority.standInFor({ serial, subject, notAfter }, key);
         added.push({ serial, subject, notAfter, cert, key: keyToPem(key) });
       }
     });
@@ -139,6 +139,12 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
       const works = `the revoked certificate of ${owner} still works`;
       if (admission === 'allowed') return refuted(works, await remedies(target, at, subject, false));
       if (await isAdmitted(at, noCertificate)) return { ...confirmed, claim: 'certificate-ignored' };
+      const borrowed = subject === '' ? await findBorrowedUser(at, { cert, key }) : undefined;
+      if (borrowed !== undefined)
+        return refuted(
+          `${works} without a password, as the user ${quoteIfNeeded(borrowed)}`,
+          gatewayUserRemedy(borrowed),
+        );
       const use = await findUse(target.dir, at, subject, admission);
       if (use === 'none') return { ...confirmed, claim: 'certificate-unusable' };
       if (use === 'as-user') return refuted(works, await remedies(target, at, subject, true));

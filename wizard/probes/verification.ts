@@ -18,6 +18,7 @@ const claims = {
   'password-works': (users: string) => `the new password of ${users} signs in`,
   'user-removed': (users: string) => `${users} is no longer a user`,
   'backup-is-ours': (files: string) => `${files} is a backup of this cluster`,
+  'gateway-needs-password': () => 'the HTTP gateway gives no access without a password',
   'root-signs-in': () => 'root signs in',
   'client-keeps-access': (clients: string) => `${clients} keeps access over gRPC`,
   'settings-in-effect': () => "the plan's settings are in effect",

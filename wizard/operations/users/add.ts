@@ -15,6 +15,7 @@ import { withGrants, withoutUser, withUser, withUserFields } from '../../plan/ed
 import { invitedUsersOf, type Plan, type Role, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { activeRoles } from '../../plan/until.js';
+import { checkGatewayUsers, checkNamelessCertificate } from '../../probes/gateway-user.js';
 import { type Probe, probeMembers } from '../../probes/members.js';
 import { refuseReadmission } from '../../probes/readmission.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
@@ -69,6 +70,8 @@ export async function addUsers(
     const login = await loginFieldsFor(openWorkspace(session, before), names);
     const users = wanted.map((user) => ({ ...user, ...login }));
     const edit: PlanEdit = (text, plan) => addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
+    await checkGatewayUsers({ ...session, plan: before }, names);
+    if (users.some(isGatewayUser)) await checkNamelessCertificate({ ...session, plan: before });
     const planned = new Set(usersOf(before).map(({ name }) => name));
     await revokeAccessOfReusedNames(session, edit, users, 'portal', now);
     for (const { name } of users) if (planned.has(name)) await refuseRevokedKit(dir, name);

@@ -21,7 +21,8 @@ import { withDirOwnership } from '../../../dir/ownership.js';
 import { trustBundlePath } from '../../../dir/rotation-stage.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import { hasCluster } from '../../../plan/plan.js';
+import { hasCluster, type Plan } from '../../../plan/plan.js';
+import { checkNamelessCertificate } from '../../../probes/gateway-user.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context, Operands } from '../../command.js';
 import { Passphrases } from '../../passphrases.js';
@@ -58,6 +59,11 @@ async function withNamesOf(
   throw new WizardError('answer-refused', what, { hint: [{ text: 'to grant them', command: words }] });
 }
 
+async function checkAgainstCluster(context: Context, plan: Plan, { commonName }: AdHocIssueRequest): Promise<void> {
+  await requireCa(plan, context.dir);
+  if (commonName === '') await checkNamelessCertificate({ ...context, plan });
+}
+
 export async function certIssueCommand(
   context: Context,
   given: Options<'cert issue'>,
@@ -88,7 +94,7 @@ export async function certIssueCommand(
   const passphrases = hasCluster(plan)
     ? context.passphrases
     : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
-  if (hasCluster(plan)) await requireCa(plan, dir);
+  if (hasCluster(plan)) await checkAgainstCluster(context, plan, request);
   const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
   const authority = await openDirAuthority({ dir, passphrases });
   const profile = profileName(request.profile);
@@ -102,7 +108,7 @@ export async function certIssueCommand(
   const { serial, fingerprint, notBefore, notAfter } = certified;
   const names = parseCertificate(certified.certificatePem, certificatePath).names.map(({ value }) => value);
   const { commonName, fileName } = request;
-  if (['server', 'peer'].includes(profile) && hasCluster(plan) && plan.members.some(({ name }) => name === commonName))
+  if (['server', 'peer'].includes(profile) && plan.members.some(({ name }) => name === commonName))
     terminal.warn(
       `member ${commonName} does not use this certificate; for more names in its own, add them to its "addresses" in ${terminal.path(join(dir, planFile))}, then run: ${command('apply')}`,
     );

@@ -1,0 +1,40 @@
+import { join } from 'node:path';
+import { etcdctlFor, kitIn } from '../../../support/etcdctl.js';
+import { execute } from '../../../support/programs.js';
+import { adopted, test } from './adopted.js';
+
+/** Reads a key as Python's clients do: without an Accept header. */
+async function readsWithoutPassword(kit: string, endpoint = ''): Promise<boolean> {
+  const pair = join(kit, 'pg-gateway');
+  const tls = ['--cacert', join(kit, 'ca.crt'), '--cert', `${pair}.crt`, '--key', `${pair}.key`];
+  const request = ['-H', 'Accept:', '-d', '{"key":"L2s="}', `${endpoint}/v3/kv/range`];
+  const { stdout } = await execute('curl', ['-s', '--noproxy', '*', ...tls, ...request]);
+  return 'header' in JSON.parse(stdout);
+}
+
+test("no gateway certificate is issued while the members' name has a role", async (t) => {
+  const { run } = await adopted(t, { identity: 'member' });
+  await run(0, 'user', 'add', 'app', '--role', 'root');
+  await run(0, 'bootstrap', '--yes');
+  for (const line of ['user add pg --for patroni', 'cert issue proxy-client pg'])
+    t.regex(await run(1, ...line.split(' ')), /permissions of the user app.*user remove app/s);
+  await run(0, 'user', 'remove', 'app', '--yes');
+  await run(0, 'user', 'add', 'pg', '--for', 'patroni');
+});
+
+test("the members' name gets no role beside a gateway certificate, and a role from etcdctl is reported", async (t) => {
+  const { cluster, dir, run } = await adopted(t, { identity: 'member' });
+  const kit = join(dir, 'users/pg');
+  await run(0, 'user', 'add', 'pg', '--for', 'patroni');
+  t.regex(await run(1, 'user', 'add', 'app', '--role', 'root'), /app can't have a role/);
+  await run(0, 'bootstrap', '--yes', '--lock-out', 'app');
+  t.false(await readsWithoutPassword(kit, cluster.endpoints[0]));
+
+  const etcdctl = etcdctlFor({ endpoints: cluster.endpoints, ...kitIn(join(dir, 'users/root'), 'root') });
+  await etcdctl('user', 'add', 'app', '--no-password');
+  await etcdctl('user', 'grant-role', 'app', 'root');
+  t.true(await readsWithoutPassword(kit, cluster.endpoints[0]));
+  t.regex(await run(1, 'doctor'), /permissions of the user app/);
+  t.regex(await run(1, 'bootstrap', '--yes'), /permissions of the user app/);
+  t.regex(await run(1, 'user', 'remove', 'pg', '--yes'), /still works without a password, as the user app/);
+});
