@@ -29,7 +29,12 @@ const atOnce = 4;
 const signInTimeoutMs = 5_000;
 
 /** Returns undefined while auth is disabled. */
-async function signsIn(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<boolean | undefined> {
+export async function signsIn(
+  auth: Auth,
+  user: string,
+  password: string,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
   try {
     await withTimeout(signInTimeoutMs, signal, (late) => auth.authenticate(user, password, { signal: late }));
     return true;

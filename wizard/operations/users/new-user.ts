@@ -1,7 +1,10 @@
 // Turns what was asked for a user into their entry in the plan.
 
 import { isDeepStrictEqual } from 'node:util';
+import { signsIn } from '../../access/passwords.js';
+import { withRootClient } from '../../client/client.js';
 import { isAdopted } from '../../dir/adoption.js';
+import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { type ApplicationName, applicationNames, applications } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
@@ -22,7 +25,8 @@ export interface UserRequest {
   readonly until?: string | undefined;
   /** Deletes the end dates of an existing user. */
   readonly isPermanent?: boolean;
-  readonly password?: boolean;
+  /** True generates one. */
+  readonly password?: boolean | string;
   readonly longLived?: boolean;
 }
 
@@ -49,8 +53,21 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
   return { ...request, permissions: preset.permissions };
 }
 
+/** While auth is disabled, no password is in use. @throws WizardError `answer-refused` */
+async function requirePresentPassword({ plan, dir, signal }: Workspace, name: string, password: string): Promise<void> {
+  if ((await withRootClient(plan, dir, ({ auth }) => signsIn(auth, name, password, signal))) !== false) return;
+  throw invalidAnswerError(
+    `the store already has a user ${name}, who does not sign in with this password; nothing was changed`,
+    `check the password; to replace the one in use, first run ${command('user passwd', name, '--password-stdin')}`,
+  );
+}
+
 /** The store does not reveal whether a user that Quorate did not create has a password. @throws WizardError `answer-refused` */
-async function refuseReplacedPassword(workspace: Workspace, names: readonly string[]): Promise<void> {
+async function refuseReplacedPassword(
+  workspace: Workspace,
+  names: readonly string[],
+  given: string | undefined,
+): Promise<void> {
   const observed = await observeStore(workspace, { users: names, roles: [] });
   const wasAdopted = await isAdopted(workspace.dir);
   const mayHavePassword = (name: string): boolean => {
@@ -59,6 +76,7 @@ async function refuseReplacedPassword(workspace: Workspace, names: readonly stri
   };
   const taken = names.find((name) => 'store' in observed && observed.store.users.has(name) && mayHavePassword(name));
   if (taken === undefined) return;
+  if (given !== undefined) return requirePresentPassword(workspace, taken, given);
   throw invalidAnswerError(
     `the store already has a user ${taken}, and the kit's password would replace any that it uses; nothing was changed`,
     'choose another name, give its present password with --password-stdin, or replace it with --password',
@@ -74,14 +92,16 @@ export async function describeNewUser(
   const { name, application, until, isPermanent, password, longLived } = request;
   const { roles, newRole } = await resolveRoles(workspace, withUsualAccess(workspace.plan, request));
   const needsPassword = application !== undefined && applications[application].usesGateway === true;
-  if (needsPassword && password !== true) await refuseReplacedPassword(workspace, names);
+  const given = typeof password === 'string' ? password : undefined;
+  if (given !== undefined || (needsPassword && password !== true))
+    await refuseReplacedPassword(workspace, names, given);
   const user: User = {
     name,
     roles,
     ...((until !== undefined || isPermanent) && { until: endDatesOf(roles, until) }),
     ...(longLived && { longLived }),
     ...(application && { application }),
-    password: password === true || needsPassword,
+    password: Boolean(password) || needsPassword,
   };
   return { user, newRole };
 }

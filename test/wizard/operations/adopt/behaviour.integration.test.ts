@@ -1,6 +1,6 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runHere } from '../../../support/quorate.js';
+import { quorate, runHere } from '../../../support/quorate.js';
 import { adopted, handMade, test } from './adopted.js';
 
 test('an etcd with passwords and server TLS only is managed with the password of its adoption', async (t) => {
@@ -67,4 +67,17 @@ test('a password is used where the certificate of the adoption names no user', a
   const { run } = await adopted(t, { auth: 'password', key: 'missing' });
   t.regex(await run(0, 'status'), /: healthy/);
   await run(0, 'user', 'remove', 'app', '--yes');
+});
+
+test('a mistyped password does not replace the one that an adopted user has', async (t) => {
+  const { cluster, dir } = await adopted(t, { auth: 'certificate', client: 'http' });
+  const add = (input: string) =>
+    quorate(['user', 'add', 'app', '--for', 'patroni', '--password-stdin', '--dir', dir], input);
+  const mistyped = await add('app-password-by-hnad');
+  t.is(mistyped.code, 1);
+  t.regex(mistyped.stderr, /does not sign in with this password/);
+  await cluster.etcdctl(['get', '/app/seed'], cluster.app);
+  const correct = await add('app-password-by-hand');
+  t.is(correct.code, 0, correct.stderr);
+  await cluster.etcdctl(['get', '/app/seed'], cluster.app);
 });
