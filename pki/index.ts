@@ -59,7 +59,6 @@ export {
   type TruststoreOptions,
 } from './bundles/pkcs12.js';
 export { type OutputFile, type WriteOutputOptions, writeOutputFiles } from './bundles/place.js';
-export { precheckKeyPairs } from './bundles/precheck.js';
 export { type ErrorDetails, PkiError, type PkiErrorCode } from './errors.js';
 export {
   changeTimeOf,

@@ -3,7 +3,6 @@
 
 import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { type EcPublicKey, ecKeyOfCertificate, ecKeyOfPrivatePem } from './ec-encoding.js';
 import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.js';
 import { checkName, type NameKind, type SubjectName } from './names.js';
 import type { ExtendedUsage } from './profiles.js';
@@ -43,7 +42,6 @@ const kindsByLabel: Readonly<Record<string, NameKind>> = { DNS: 'dns', 'IP Addre
 /** Each has room for the certificates of some 10,000 users. */
 const parsed = new TextCache<Certificate>(8 * 1024 ** 2);
 const typesOfKeys = new TextCache<KeyType | undefined>(8 * 1024 ** 2);
-const ecKeys = new TextCache<EcPublicKey>(8 * 1024 ** 2);
 const digests = new TextCache<string>(8 * 1024 ** 2);
 const signatures = new TextCache<boolean>(4 * 1024 ** 2);
 const keyMatches = new TextCache<boolean>(2 * 1024 ** 2);
@@ -168,15 +166,6 @@ export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate,
   return signatures.getOrCompute(digestOf(leaf) + digestOf(ca), () => verifySignature(leaf, ca));
 }
 
-/** For a caller that has other proof of a certificate's content and signature, so that OpenSSL need not parse it. */
-export function rememberCertificate(leaf: Certificate, ca: Certificate, ecKey: EcPublicKey | undefined): void {
-  parsed.getOrCompute(leaf.pem, () => leaf);
-  signatures.getOrCompute(digestOf(leaf) + digestOf(ca), () => true);
-  if (ecKey === undefined) return;
-  ecKeys.getOrCompute(leaf.pem, () => ecKey);
-  typesOfKeys.getOrCompute(leaf.pem, () => ecKey.type);
-}
-
 function verifySignature(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
   const issuer = toX509Certificate(ca.pem, 'the authority');
   const subject = toX509Certificate(leaf.pem, 'the certificate');
@@ -210,13 +199,6 @@ export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certific
   return publicKeyDer(own).equals(publicKeyDer(key));
 }
 
-function hasSameEcPoint(keyPem: string, { pem }: Pick<Certificate, 'pem'>): boolean {
-  const point = ecKeyOfPrivatePem(keyPem)?.point;
-  if (point === undefined) return false;
-  const certified = ecKeys.get(pem) ?? ecKeyOfCertificate(toX509Certificate(pem, 'the certificate').raw);
-  return point === certified?.point;
-}
-
 /** Like `keyMatchesCertificate`, for a private key in PEM. False without a certificate. @throws PkiError `key-unreadable` */
 export function keyPemMatches(
   keyPem: string,
@@ -225,7 +207,6 @@ export function keyPemMatches(
 ): boolean {
   const pair = sha256(keyPem) + (certificate === undefined ? '' : digestOf(certificate));
   return keyMatches.getOrCompute(pair, () => {
-    if (certificate !== undefined && hasSameEcPoint(keyPem, certificate)) return true;
     const key = keyFromPem(keyPem, where);
     return certificate !== undefined && keyMatchesCertificate(key, certificate);
   });
@@ -249,10 +230,7 @@ export function isKeyPair(certificatePem: string, keyPem: string): boolean {
 /** Undefined for a key of a type that we do not generate, or that this Node.js can't read. */
 export function certificateKeyType({ pem }: Pick<Certificate, 'pem'>): KeyType | undefined {
   try {
-    return typesOfKeys.getOrCompute(pem, () => {
-      const { raw, publicKey } = toX509Certificate(pem, 'the certificate');
-      return ecKeyOfCertificate(raw)?.type ?? keyTypeOf(publicKey);
-    });
+    return typesOfKeys.getOrCompute(pem, () => keyTypeOf(toX509Certificate(pem, 'the certificate').publicKey));
   } catch {
     return undefined;
   }

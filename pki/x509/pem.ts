@@ -115,9 +115,3 @@ export function toPem(label: string, bytes: Uint8Array): string {
       .match(/.{1,64}/g) ?? [];
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }
-
-/** Reverses `toPem`. Undefined for any text that it would not have written. */
-export function fromCanonicalPem(label: string, pem: string): Buffer | undefined {
-  const der = Buffer.from(pem.split('-----')[2] ?? '', 'base64');
-  return toPem(label, der) === pem ? der : undefined;
-}

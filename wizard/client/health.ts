@@ -85,16 +85,6 @@ export function notHealthyError(reasons: ReadonlyMap<string, string>, dir: strin
   return new WizardError('unhealthy', `not healthy after ${timeoutMs / 1000} s: ${what}`, { hint });
 }
 
-/** @throws WizardError `unhealthy` naming the members that are not healthy in time, and why · like `pollHealth` */
-export async function waitUntilHealthy(
-  client: EtcdClient,
-  members: readonly Member[],
-  options: Pick<Session, 'dir' | 'signal'> & { readonly timeoutMs: number },
-): Promise<void> {
-  const reasons = await pollHealth(client, members, options);
-  if (reasons.size > 0) throw notHealthyError(reasons, options.dir, options.timeoutMs);
-}
-
 /** Clients may have written since, so a later revision is fine. @throws WizardError `unverified` */
 export async function verifyRestoredRevision(
   client: EtcdClient,

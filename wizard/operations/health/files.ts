@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
-import { precheckKits } from '../../certificates/precheck.js';
 import { readMemberPid, usesOldDirPath } from '../../dir/pid-files.js';
 import { applyLive, type DoctorFinding, doctorAdvisoryFinding, doctorWarningFinding } from '../../doctor/finding.js';
 import type { Workspace } from '../../workspace.js';
@@ -17,7 +16,6 @@ export interface FileDrift {
 }
 
 export async function observeFiles({ plan, dir, now, runtime }: Workspace): Promise<FileDrift> {
-  await precheckKits(plan, dir);
   const steps = await computePendingSteps(plan, dir, now());
   const before = await filesBeforeDirMove(plan, dir);
   const isMoved = ({ artifact, action }: ApplyStep): boolean =>
