@@ -196,6 +196,7 @@ export {
   type CustomProfile,
   type ExtendedUsage,
   isLeafProfile,
+  isPeerName,
   type LeafProfile,
   leafDaysMax,
   leafProfiles,

@@ -1,7 +1,7 @@
 import { templateFile } from './files.js';
 
 /** The entry scripts in host/. The other files there are included by these. */
-export type HostScript = 'systemd' | 'static-pod' | 'installer' | 'kubeadm' | 'files' | 'survey';
+export type HostScript = 'systemd' | 'static-pod' | 'installer' | 'kubeadm' | 'files' | 'survey' | 'start-checks';
 
 const read = (name: string): string => templateFile(`host/${name}.sh`);
 

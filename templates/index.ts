@@ -68,6 +68,7 @@ export {
   type MemberUnit,
   memberUnit,
   portalUnit,
+  type ServiceAccount,
   type UpkeepUnits,
   upkeepUnits,
 } from './units.js';

@@ -18,6 +18,8 @@ interface AuthoritySubject {
 }
 
 export interface NewAuthorityOptions extends AuthoritySubject {
+  /** In the subject of the CA, and of its root. */
+  readonly organization?: string | undefined;
   readonly keyType: KeyType;
   readonly now: Date;
   /** A separate root that signs the CA. Without one, the CA is a root itself. */
@@ -36,13 +38,13 @@ export interface NewAuthority extends AuthorityChain {
 
 /** @throws PkiError `request-refused` with every reason */
 export async function newAuthority(options: NewAuthorityOptions): Promise<NewAuthority> {
-  const { root, now } = options;
+  const { root, organization, now } = options;
   const findings = [options, ...(root === undefined ? [] : [root])].flatMap((each) => authoritySubjectFindings(each));
   if (findings.length > 0) rejectRequest(`the CA ${JSON.stringify(options.commonName)}`, findings);
   const key = await createAuthorityKey(options);
   if (root === undefined) return { key, certificate: await newCertificate('root', options, key, now), issuers: [] };
   const rootKey = await generateKey(options.keyType);
-  const above = await newCertificate('root', root, rootKey, now);
+  const above = await newCertificate('root', { ...root, organization }, rootKey, now);
   const certificate = await newCertificate('intermediate', options, key, now, { key: rootKey, certificate: above });
   return { key, certificate, issuers: [above], rootKey };
 }
@@ -56,7 +58,12 @@ export const createAuthorityKey = async ({
 
 async function newCertificate(
   profile: 'root' | 'intermediate',
-  { commonName, days, permitted }: AuthoritySubject & Pick<NewAuthorityOptions, 'permitted'>,
+  {
+    commonName,
+    organization,
+    days,
+    permitted,
+  }: AuthoritySubject & Pick<NewAuthorityOptions, 'organization' | 'permitted'>,
   key: AuthorityKey,
   now: Date,
   issuer?: { readonly key: KeyObject; readonly certificate: Certificate },
@@ -65,6 +72,7 @@ async function newCertificate(
     serial: newSerial(now),
     profile: profiles[profile],
     commonName,
+    organization,
     names: [],
     permitted,
     ...publicKeyFields(key),

@@ -72,6 +72,7 @@ export interface AuthorityCsrOptions {
   /** Must be missing or empty. */
   readonly folder: string;
   readonly commonName: string;
+  readonly organization?: string | undefined;
   readonly keyType: KeyType;
   readonly passphrase?: string | undefined;
   /** The PKCS#11 token that holds the key, or on which it will be generated. */
@@ -86,13 +87,13 @@ export interface AuthorityCsrOptions {
  * @throws PkiError `authority-exists`, `authority-waiting`, `request-refused`, `passphrase-refused`
  */
 export async function createAuthorityCsr(request: AuthorityCsrOptions): Promise<string> {
-  const { folder, commonName, passphrase, permitted } = request;
+  const { folder, commonName, organization, passphrase, permitted } = request;
   if (passphrase !== undefined) checkPassphrase(passphrase);
   const reasons = fieldFindings('commonName', subjectAttributeProblems(commonName));
   if (reasons.length > 0) rejectRequest(`the CA ${JSON.stringify(commonName)}`, reasons);
   await rejectExistingAuthority(folder);
   const key = await createAuthorityKey(request);
-  const subject = { commonName, names: [] };
+  const subject = { commonName, organization, names: [] };
   const wanted = { profile: profiles.intermediate, isRsa: publicKeyFields(key).isRsa, permitted };
   const csr = await (await loadSigningModule()).createCsr(subject, key, wanted);
   if (isOnToken(key)) key.close();

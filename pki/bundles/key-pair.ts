@@ -129,7 +129,7 @@ function contentFindings(certificate: Certificate, wanted: Omit<LeafRequest, 'da
   if (certificate.organization !== organization) {
     found.push({
       field: 'organization',
-      reason: `it ${presence(certificate.organization)}, not ${organization ?? 'none'}`,
+      reason: `its organization is ${certificate.organization ?? 'none'}, not ${organization ?? 'none'}`,
     });
   }
   const has = new Set(certificate.names.map(({ value }) => value));
@@ -146,9 +146,6 @@ function contentFindings(certificate: Certificate, wanted: Omit<LeafRequest, 'da
   }
   return found;
 }
-
-const presence = (organization: string | undefined): string =>
-  organization === undefined ? 'has none' : `is ${organization}`;
 
 /**
  * Writes the key first, and never over another key; then the certificate, replacing an existing one. If it is

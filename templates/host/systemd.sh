@@ -26,6 +26,13 @@ runtime_tools() { echo install systemd-sysusers; }
 
 release_folders() { echo "/opt/$unit $bin"; }
 
+# A unit of that name may be another installation of etcd.
+has_own_unit() { grep -qs "$etc/member.env" "$units/$unit.service"; }
+
+unit_value() { ! has_own_unit || sed -n "s/^$1=//p" "$units/$unit.service" | tail -n 1; }
+
+member_user() { unit_value User | grep . || echo "$unit"; }
+
 main_pid() { systemctl show --value --property=MainPID "$unit"; }
 
 start_files() { printf '%s\n' "$etc/member.env" "$units/$unit.service"; }
@@ -46,6 +53,9 @@ runtime_facts() {
   echo "state $(systemctl is-active "$unit" 2>/dev/null || true)"
   [ ! -r "$etc/member.env" ] || sed -n 's/^ETCD_/setting ETCD_/p' "$etc/member.env"
   if has_lost_settings; then remembered_settings | sed 's/^/setting /'; fi
+  ! has_own_unit || echo "account $(member_user)$(unit_value Group | sed 's/^/:/')"
+  # The package's script stays after "apt-get remove", and runs at a purge.
+  [ ! -e /var/lib/dpkg/info/etcd-server.postrm ] || echo "package etcd-server"
   text_fact "$etc/member.env"
   text_fact "$units/$unit.service"
   # Settings may have been installed since it started.
@@ -215,13 +225,14 @@ remove_upkeep() {
 
 set_setting() { sed -i "s|^$1=.*|$1=$2|" "$etc/member.env"; }
 
-has_foreign_files() { for entry in $(used_data); do find "$data/$entry" ! -user "$unit"; done 2>/dev/null | grep -q .; }
+has_foreign_files() { for entry in $(used_data); do find "$data/$entry" ! -user "$(member_user)"; done 2>/dev/null | grep -q .; }
 
 start() {
   if [ -e "$lenient" ]; then
     rm "$lenient"
     systemctl daemon-reload
   fi
+  create_account
   # The data may have been copied here by hand. systemd corrects owners only in /var/lib, and only if the top folder's is wrong.
   if [ "$data" != "/var/lib/$unit" ] || has_foreign_files; then
     stop
@@ -274,14 +285,22 @@ await_started() {
 
 stop() { systemctl stop "$unit"; }
 
+# A user or group that exists is left as it is, also by "uninstall".
+create_account() {
+  account_group=$(unit_value Group)
+  if [ -n "$account_group" ] && ! getent group "$account_group" >/dev/null; then add_account "g $account_group -"; fi
+  id "$(member_user)" >/dev/null 2>&1 || add_account "u $(member_user) -${account_group:+:$account_group}"
+}
+
+add_account() { said=$(systemd-sysusers --inline "$1" 2>&1) || fail "the member's account can't be created: $said"; }
+
 own_data() {
-  systemd-sysusers --inline "u $unit -" 2>/dev/null
-  chown -R "$unit:$unit" "$data"
+  create_account
+  chown -R "$(member_user):$(unit_value Group)" "$data"
 }
 
 uninstall() {
-  # A unit of that name may be another installation of etcd.
-  if grep -qs "$etc/member.env" "$units/$unit.service"; then
+  if has_own_unit; then
     systemctl disable --quiet --now "$unit" 2>/dev/null || true
     rm "$units/$unit.service"
   fi

@@ -150,7 +150,7 @@ const mismatch = test.macro<[string, Partial<LeafRequest>, readonly FieldFinding
 
 test(mismatch, 'another common name', { commonName: 'm2' }, [{ field: 'commonName', reason: 'it is m1, not m2' }]);
 test(mismatch, 'an organization', { organization: 'Demo' }, [
-  { field: 'organization', reason: 'it has none, not Demo' },
+  { field: 'organization', reason: 'its organization is none, not Demo' },
 ]);
 test(mismatch, 'a new name', { names: [...memberNames, '10.0.0.2'] }, [
   { field: 'names', reason: '10.0.0.2 is missing' },

@@ -19,7 +19,8 @@ function permittedOf(plan: Plan): readonly Subtree[] | undefined {
     ...memberAltNames(plan, member, 'peer'),
   ]);
   const added = nameConstraints === true ? [] : nameConstraints;
-  const subtrees = ['127.0.0.0/8', ...names, ...added].flatMap((text) => parseSubtree(text) ?? []);
+  const domains = names.map((name) => name.replace(/^\*\./, ''));
+  const subtrees = ['127.0.0.0/8', ...domains, ...added].flatMap((text) => parseSubtree(text) ?? []);
   return [...new Map(subtrees.map((subtree) => [subtree.value, subtree])).values()];
 }
 
@@ -34,6 +35,7 @@ export function authorityArtifact(plan: Plan, issues: readonly string[] = []): A
     commonName: `${cluster.name} CA`,
     keyType,
     issues,
+    ...(pki.organization !== undefined && { organization: pki.organization }),
     ...(permitted && { permitted }),
     ...(pki.key !== undefined && { key: pki.key }),
   } as const;

@@ -55,6 +55,7 @@ function keyPair(plan: Plan, member: Member, profile: 'server' | 'peer'): KeyPai
     request: {
       profile,
       commonName: member.name,
+      ...(plan.pki.organization !== undefined && { organization: plan.pki.organization }),
       names: memberAltNames(plan, member, profile),
       optionalNames: implicitAltNames(plan, member, profile),
       ...machineValidity(plan),

@@ -166,9 +166,9 @@ export const createCaCsr = (session: CaSession, plan: Plan): Promise<string> =>
     const folder = present === undefined ? signingFolder : join(dir, requestedPkiFolder);
     const { state } = await authorityState(folder);
     if (state === 'waiting' || state === 'whole') return join(folder, authorityFiles.request);
-    const { key, commonName, keyType, permitted } = authorityArtifact(plan);
+    const { key, commonName, organization, keyType, permitted } = authorityArtifact(plan);
     const name = present === undefined ? commonName : nextCaName(present.certificate.commonName || commonName);
-    const order = { folder, commonName: name, keyType, permitted };
+    const order = { folder, commonName: name, organization, keyType, permitted };
     requireOtherTokenKey(key, present?.keyUri);
     if (key !== undefined) return passphrases.open((pin) => createAuthorityCsr({ ...order, token: { uri: key, pin } }));
     const passphrase = await (present === undefined ? passphrases.forNew() : inheritedPassphrase(session));

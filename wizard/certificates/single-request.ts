@@ -89,10 +89,11 @@ interface Checked {
 
 function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequest {
   const { choice } = found;
-  const { names = [], days, organization } = asked;
+  const { names = [], days } = asked;
   const member = holder === 'member' ? plan.members.find((each) => each.name === name) : undefined;
   const user = holder === 'user' ? usersOf(plan).find((each) => each.name === name) : undefined;
   const isPlanned = member !== undefined && (choice === 'server' || choice === 'peer');
+  const organization = asked.organization ?? (isPlanned ? plan.pki.organization : undefined);
   const own = isPlanned ? memberAltNames(plan, member, choice) : [];
   const keyType = keyTypes.find((type) => type === asked.keyType);
   // In `cert issue server lb --san lb.example.org`, a CA with name constraints could not sign the name lb.

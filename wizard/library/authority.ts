@@ -62,6 +62,7 @@ function checkCalls(authority: pki.Authority): pki.Authority {
 const createOptions = objectWith<pki.CreateAuthorityOptions>({
   folder: text,
   commonName: text,
+  organization: optional,
   passphrase: optional,
   keyType: optional,
   days: optional,

@@ -1,13 +1,13 @@
 // Hints for fields that other tools have, and that a plan has under another name or not at all.
 
 import { directiveNames, unitSections } from './unit-names.js';
-import { fixedAccountHint, useSettingsHint } from './unit-schema.js';
+import { accountHint, useSettingsHint } from './unit-schema.js';
 
 export const noWalFolderHint = 'a separate folder for the write-ahead log is not supported; dataDir moves all data';
 
 const hints: readonly (readonly [path: RegExp, hint: string])[] = [
   [/^cluster\.version$/, "etcd's version is cluster.etcdVersion"],
-  [/^cluster\.(user|group|serviceAccount)$/, `${fixedAccountHint}; the SSH login is cluster.ssh.user`],
+  [/^cluster\.(user|group|serviceAccount)$/, `${accountHint}; the SSH login is cluster.ssh.user`],
   [/^cluster\.(unit|service)(Name)?$/, "the unit's name can't be chosen; cluster.instance gives it a suffix"],
   [
     /^cluster\.(certs?|certificates?|config|manifests?)Dir$/,

@@ -20,6 +20,7 @@ const within = (list: BlockList, host: string): boolean => {
 export const isLoopback = (host: string): boolean => host.toLowerCase() === 'localhost' || within(loopback, host);
 export const isUnspecified = (host: string): boolean => within(unspecified, host);
 export const isUnusableAddress = (host: string): boolean => within(unusable, host);
+export const isWildcardName = (name: string): boolean => name.startsWith('*.');
 export const isIpAddress = (host: string): boolean => isIP(host) !== 0;
 
 /** Normalizes a host for comparisons: `0:0::1` to `::1`, `M1.Example` to `m1.example`. */

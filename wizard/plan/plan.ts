@@ -1,7 +1,7 @@
 // The plan as plain values, with all defaults. schema.ts defines it, parse.ts reads it, print.ts writes it.
 
 import type * as z from 'zod';
-import { canonicalHost, httpsUrl, isIpAddress, isUnspecified } from './address.js';
+import { canonicalHost, httpsUrl, isIpAddress, isUnspecified, isWildcardName } from './address.js';
 import type { DeepReadonly, planSchema } from './schema.js';
 import { defaultPki, planVersion } from './values.js';
 
@@ -119,7 +119,9 @@ export const loopbackNames: readonly string[] = ['localhost', '127.0.0.1', '::1'
 export function certifiedAddresses(member: Member, profile: 'server' | 'peer'): readonly string[] {
   const listen = member.listen === undefined || isUnspecified(member.listen) ? [] : [member.listen];
   const peerHost = profile === 'peer' && hasPeerNetwork(member) ? [peerHostOf(member)] : [];
-  return [member.host, ...peerHost, ...listen, ...member.addresses];
+  // In a peer certificate, a wildcard would let this member pass for the others.
+  const addresses = member.addresses.filter((name) => profile === 'server' || !isWildcardName(name));
+  return [member.host, ...peerHost, ...listen, ...addresses];
 }
 
 /** The addresses at which a member runs that its planned certificates lack. */
@@ -147,7 +149,7 @@ export const plannedEtcdVersion = ({ cluster }: Plan): string | undefined =>
 
 export const quorumSize = (members: number): number => Math.floor(members / 2) + 1;
 
-/** On hosts: the name of a member's unit and user, and of its folders in /opt, /var/lib and /var/log. */
+/** On hosts: the name of a member's unit and default user, and of its folders in /opt, /var/lib and /var/log. */
 export const serviceName = ({
   engine,
   instance,

@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
-import { invisibleCharacters, parseSubtree, peerNameIn, tokenUriProblems } from '#pki';
+import { invisibleCharacters, isPeerName, parseSubtree, peerNameIn, tokenUriProblems } from '#pki';
 import type { Finding } from '../errors/finding.js';
 import { quoteValue } from '../util/format.js';
-import { isUnspecified, isUnusableAddress } from './address.js';
+import { isUnspecified, isUnusableAddress, isWildcardName } from './address.js';
 import { checkConfusableName } from './look-alikes.js';
 
 // Rules for single values. The plan file and the wizard's questions use the same ones.
@@ -100,7 +100,11 @@ export const hostRule: ValidationRule<string> = (value) => {
   if (/^[a-z]+:\/\//i.test(value))
     return { what: `${quoteValue(value)} is a URL`, hint: 'write only the address or name, without https:// and port' };
   if (/^\[.*\]$/.test(value)) return { what: `${quoteValue(value)} has brackets`, hint: `write ${value.slice(1, -1)}` };
-  if (value.startsWith('*.')) return { what: `${quoteValue(value)} is a wildcard`, hint: 'write out each name' };
+  if (isWildcardName(value))
+    return {
+      what: `${quoteValue(value)} is a wildcard`,
+      hint: "name one host; a wildcard belongs in a member's addresses, or in --san",
+    };
   if (value.includes('%'))
     return {
       what: `${quoteValue(value)} has a zone, which certificates can't contain`,
@@ -121,6 +125,19 @@ export const hostRule: ValidationRule<string> = (value) => {
     ? 'set the port in clientPort and peerPort'
     : 'use an IP address or a DNS name';
   return { what: `${quoteValue(value)} is neither a DNS name nor an IP address`, hint: port };
+};
+
+/** A further name in a member's certificates. */
+export const certifiedNameRule: ValidationRule<string> = (value) => {
+  if (!value.includes('*')) return hostRule(value);
+  if (isPeerName(value)) return { what: `${quoteValue(value)} covers the name that identifies peers` };
+  const domain = value.slice('*.'.length);
+  const isDomain = domain.includes('.') && isIP(domain) === 0 && hostRule(domain) === undefined;
+  if (isWildcardName(value) && isDomain) return undefined;
+  return {
+    what: `${quoteValue(value)} is not a valid wildcard`,
+    hint: 'write *. and a domain of at least two labels: *.etcd.example.org',
+  };
 };
 
 export const portRule = positiveIntegerRule('port', 65_535);

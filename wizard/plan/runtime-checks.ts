@@ -8,7 +8,13 @@ import { parseQuantity } from './pod-schema.js';
 import { firstSystemdWith, unitSections } from './unit-names.js';
 import { isTrue } from './unit-values.js';
 
-export const runtimeChecks: readonly PlanCheck[] = [checkUnits, checkResources, checkSelector, checkEtcdVersion];
+export const runtimeChecks: readonly PlanCheck[] = [
+  checkUnits,
+  checkMemberAccounts,
+  checkResources,
+  checkSelector,
+  checkEtcdVersion,
+];
 
 function checkRecentDirectives(directives: UnitDirectives, path: PlanPath): PlanFinding[] {
   return unitSections.flatMap((section) =>
@@ -42,6 +48,15 @@ function checkUnits({ run, engine, systemd, members }: PlanParts): PlanFinding[]
     ...checkRecentDirectives(directives, path),
     ...(engine === 'included' ? checkIncludedStore(directives, path) : []),
   ]);
+}
+
+function checkMemberAccounts({ members }: PlanParts): PlanFinding[] {
+  const hint = 'move it to cluster.systemd.Service';
+  return members.flatMap(({ path, value }) =>
+    ['User', 'Group']
+      .filter((name) => value.systemd?.Service?.[name] !== undefined)
+      .map((name) => errorFinding([...path, 'systemd', 'Service', name], 'all members have the same account', hint)),
+  );
 }
 
 function checkResources({ pod }: PlanParts): PlanFinding[] {

@@ -17,6 +17,7 @@ import { podSchema } from './pod-schema.js';
 import { portalSchema } from './portal-schema.js';
 import {
   certificateDaysRule,
+  certifiedNameRule,
   clusterNameRule,
   hostRule,
   imageRule,
@@ -67,8 +68,8 @@ export const memberSchema = z.strictObject({
   peerHost: stringWithRule(hostRule).exactOptional(),
   clientPort: numberWithRule(portRule).default(2379),
   peerPort: numberWithRule(portRule).default(2380),
-  /** More addresses and names for its certificates. */
-  addresses: z.array(stringWithRule(hostRule)).default([]),
+  /** More addresses and names for its certificates. Only its server certificate gets a wildcard. */
+  addresses: z.array(stringWithRule(certifiedNameRule)).default([]),
   /** Key type of its certificates; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
   /** The SSH destination of its host, such as `admin@store1`; by default `host`. */
@@ -221,6 +222,8 @@ export const pkiSchema = z.strictObject({
   certDays: numberWithRule(certificateDaysRule).default(defaultPki.certDays),
   /** Whether the certificates of members and other machines last as long as the CA, instead of `certDays`. */
   longLived: z.boolean().exactOptional(),
+  /** In the subjects of a new CA and of the members' certificates. */
+  organization: stringWithRule(organizationRule).exactOptional(),
   /** PKCS#11 URI (RFC 7512) of the CA key, if it is on a token. */
   key: stringWithRule(pkcs11UriRule).exactOptional(),
   /**

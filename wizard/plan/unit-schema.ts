@@ -10,13 +10,13 @@ import { booleanRule, valueRules } from './unit-values.js';
 const maxLines = 100;
 const maxLineLength = 4096;
 
-export const fixedAccountHint = "the member's account can't be chosen: it has the name of the unit";
+export const accountHint = "the members' account is User and Group in cluster.systemd.Service";
 export const useSettingsHint = "etcd's flags go in cluster.settings";
 
 /** Directives that Quorate sets, or with which it could not operate the member. */
 const managedDirectives: readonly (readonly [names: RegExp, hint: string])[] = [
   [/^(ExecStart|ExecSearchPath)$/, `${useSettingsHint}; to run another program, link it from /usr/local/bin`],
-  [/^(User|Group|DynamicUser)$/, fixedAccountHint],
+  [/^DynamicUser$/, accountHint],
   [/^EnvironmentFile$/, `${useSettingsHint}, and other variables in Environment`],
   [/^(StateDirectory(Mode)?|WorkingDirectory|RootDirectory|RootImage)$/, 'use dataDir'],
   [/^Restart(Prevent|Force)ExitStatus$/, 'a member that was removed from the cluster has to stay down'],

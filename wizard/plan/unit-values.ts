@@ -30,6 +30,26 @@ const booleanOr =
 const timeSpan =
   /^(infinity|(\d+(\.\d+)? ?([um]s(ec)?|s|sec(onds?)?|m|min(utes?)?|h|hr|hours?|d|days?|w|weeks?|M|months?|y|years?) ?)*(\d+(\.\d+)?)?)$/;
 
+const secondsByUnit: readonly (readonly [unit: RegExp, seconds: number])[] = [
+  [/^us/, 1e-6],
+  [/^ms/, 1e-3],
+  [/^(M|mo)/, 2_629_800],
+  [/^m/, 60],
+  [/^h/, 3600],
+  [/^d/, 86_400],
+  [/^w/, 604_800],
+  [/^y/, 31_557_600],
+];
+
+/** `1min 30s` -> 90. For systemd, a timeout of 0 is none. */
+export function timeoutSeconds(span: string): number {
+  const parts = [...span.matchAll(/([\d.]+) ?([A-Za-z]*)/g)].map(([, count, unit = '']) => {
+    const [, seconds = 1] = secondsByUnit.find(([pattern]) => pattern.test(unit)) ?? [];
+    return Number(count) * seconds;
+  });
+  return parts.reduce((sum, part) => sum + part, 0) || Number.POSITIVE_INFINITY;
+}
+
 const unitName = patternRule(
   /^[\w:.@%\\-]+\.(service|socket|target|device|mount|automount|swap|timer|path|slice|scope)$/,
   'is not the name of a unit',
@@ -49,9 +69,18 @@ const memoryLimit: Rule = (value) =>
 
 const weight = between(1, 10_000);
 
+/** What systemd-sysusers accepts, and the dots of directory services. */
+const accountName = patternRule(/^[A-Za-z_][\w.-]{0,30}$/, 'is not the name of an account', 'example: svc-etcd');
+
+const account: Rule = (value) =>
+  ['root', 'nobody'].includes(value)
+    ? { what: `a member can't run as ${value}`, hint: 'name an unprivileged account of its own, or remove this line' }
+    : accountName(value);
+
 export const valueRules: readonly (readonly [names: RegExp, rule: Rule])[] = [
   // A member neither forks nor exits by itself.
   [/^Type$/, oneOf('exec, notify, simple')],
+  [/^(User|Group)$/, account],
   [/^Restart$/, oneOf('always, on-failure, on-abnormal, on-abort, on-success, on-watchdog, no')],
   [/^NotifyAccess$/, oneOf('none, main, exec, all')],
   [/^KillMode$/, oneOf('control-group, mixed, process')],

@@ -1,6 +1,7 @@
 // Commands that several messages suggest.
 
 import { command } from '../errors/hints.js';
+import { isFilesOnly, type Plan } from '../plan/plan.js';
 
 export const pullHint = (): string => `${command('pull --identity KEY')} fetches the newest copy`;
 
@@ -8,3 +9,8 @@ export const newFingerprintHint = (): string =>
   `if another administrator has replaced the keys, ask for the new fingerprint and put it in your key file; then ${pullHint()}`;
 
 export const upCommandLine = (): string => command('up --detach');
+
+export function otherAccountHint(plan: Plan): string {
+  const remove = isFilesOnly(plan) ? 'run each installer with --uninstall' : `run ${command('deploy --remove')}`;
+  return `set User and Group in cluster.systemd.Service as they were. To change them with an outage: ${remove}, keep the data, then edit the plan and install again`;
+}

@@ -6,8 +6,9 @@ import { memberFiles, portalFiles, upkeepFiles } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
 import { hasHostUpkeep, type Plan, plannedEtcdVersion } from '../plan/plan.js';
+import { customAccount, serviceAccount } from '../plan/service-account.js';
 import { imageName, version } from '../version.js';
-import { type HostLayout, hostCrlPath, unitFolder } from './host-layout.js';
+import { type HostLayout, hostCrlPath, startChecksFile, unitFolder } from './host-layout.js';
 
 const row = (purpose: string, ...paths: readonly string[]): InstalledFile => ({ paths, purpose });
 
@@ -24,13 +25,18 @@ function certificateRows(plan: Plan, layout: HostLayout): InstalledFile[] {
   ];
 }
 
-function memberUnitRows({ etc, service, prefix }: HostLayout): InstalledFile[] {
+function memberUnitRows(plan: Plan, { etc, service, prefix }: HostLayout): InstalledFile[] {
   const certificates = `${prefix}-certificates`;
+  const creates = customAccount(plan) === undefined ? "creates the member's user, and " : '';
   return [
-    row(`runs the member as the user \`${service}\``, `${unitFolder}/${service}.service`),
+    row(`runs the member as the user \`${serviceAccount(plan).user}\``, `${unitFolder}/${service}.service`),
+    row(
+      'called by that unit: checks that the data is there, and waits until the member listens',
+      `${etc}/${startChecksFile}`,
+    ),
     row("the member's settings", `${etc}/${memberFiles.environment}`),
     row(
-      `creates that user, and copies the member's certificates and keys to \`/run/${prefix}\`, where it can read them`,
+      `${creates}copies the member's certificates and keys to \`/run/${prefix}\`, where it can read them`,
       `${unitFolder}/${certificates}.service`,
     ),
     row(
@@ -142,7 +148,7 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
     ...releaseSteps(plan),
     requirements: `Each host needs Linux with systemd ${minSystemdVersion} or later.`,
     files: [
-      ...memberUnitRows(layout),
+      ...memberUnitRows(plan, layout),
       ...certificateRows(plan, layout),
       ...(hasHostUpkeep(plan) ? upkeepRows(layout) : []),
       ...(portalMember === undefined ? [] : portalRows(layout, portalMember)),
@@ -160,6 +166,7 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...renamingLines(layout),
       'To install the files with configuration management instead, keep their modes, make root their owner, install the',
       `programs that the units run, and enable ${enabled.map(markdownCode).join(', ')}.`,
+      ...(customAccount(plan) === undefined ? [] : ["The member's account has to exist: only installers create it."]),
       ...dataLinkLines(plan, layout),
     ].join('\n'),
   };

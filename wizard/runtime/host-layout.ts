@@ -14,13 +14,16 @@ export const listensOnLowPort = (settings: Variables): boolean =>
     .flatMap(([name, urls]) => (name.startsWith('ETCD_LISTEN_') ? splitUrls(urls) : []))
     .some((url) => Number(/:(\d+)$/.exec(url)?.[1]) < unprivilegedPortMin);
 
+/** In a member's folder: the script that its unit calls. */
+export const startChecksFile = 'start-checks.sh';
+
 export const unitFolder = '/etc/systemd/system';
 
 /** The names and paths on a host that all run modes share. templates/host/common.sh derives the same ones. */
 interface CommonLayout {
   /** `-INSTANCE`, or empty. */
   readonly suffix: string;
-  /** The name of the member's unit and user: `etcd-events`. */
+  /** The name of the member's unit, and by default of its user: `etcd-events`. */
   readonly service: string;
   /** The prefix of all other units and folders: `quorate-events`. */
   readonly prefix: string;

@@ -23,6 +23,7 @@ export interface AuthorityArtifact {
   readonly kind: 'authority';
   readonly path: string;
   readonly commonName: string;
+  readonly organization?: string;
   readonly keyType: KeyType;
   readonly days: number;
   /** For an intermediate CA: the root CA to create, or `elsewhere` for an offline root. */
@@ -77,9 +78,9 @@ export const authorityKind: ArtifactKind<AuthorityArtifact, Seen> = {
 };
 
 async function create(run: ArtifactRunContext, artifact: AuthorityArtifact): Promise<Authority> {
-  const { path, commonName, keyType, days, root, permitted, key } = artifact;
+  const { path, commonName, organization, keyType, days, root, permitted, key } = artifact;
   const folder = join(run.dir, path);
-  const common = { folder, commonName, keyType, permitted };
+  const common = { folder, commonName, organization, keyType, permitted };
   const createWith = async (keyStorage: KeyStorage): Promise<Authority> => {
     if (root !== 'elsewhere') return createAuthority({ ...common, ...keyStorage, days, root, now: run.now() });
     await createAuthorityCsr({ ...common, ...keyStorage });

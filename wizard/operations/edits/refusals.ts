@@ -16,6 +16,7 @@ import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { readWrittenMember } from '../member-state/written.js';
+import { findAccountChange } from './account.js';
 import type { Change } from './change.js';
 import { refusedChange } from './change.js';
 import { findUnpreparedMoves } from './moves.js';
@@ -128,7 +129,7 @@ export async function findRefusedEdits(workspace: Workspace, live?: LiveMembers)
   const ofMembers = workspace.runtime.layout.hasMemberFiles
     ? [...(await findRenamedMembers(workspace, live)), ...(await findUnpreparedMoves(workspace, live))]
     : [];
-  return [...(await findIdentityChanges(workspace)), ...ofMembers];
+  return [...(await findIdentityChanges(workspace)), ...(await findAccountChange(workspace)), ...ofMembers];
 }
 
 /** @throws WizardError `plan-refused` if any of these changes is refused */

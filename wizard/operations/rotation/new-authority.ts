@@ -120,8 +120,17 @@ async function createNextAuthority(
   const [above] = existing.issuers;
   const commonName = nextCaName(existing.certificate.commonName);
   const root = wantedRoot && { ...wantedRoot, commonName: nextCaName(above?.commonName ?? wantedRoot.commonName) };
-  const { keyType, days, permitted, key } = wanted;
-  const next = { folder: join(dir, nextPkiFolder), commonName, keyType, days, root, permitted, now: now() };
+  const { organization, keyType, days, permitted, key } = wanted;
+  const next = {
+    folder: join(dir, nextPkiFolder),
+    commonName,
+    organization,
+    keyType,
+    days,
+    root,
+    permitted,
+    now: now(),
+  };
   const created = await (key === undefined
     ? createAuthority({ ...next, passphrase: await inheritedPassphrase(options) })
     : passphrases.open((pin) => createAuthority({ ...next, token: { uri: key, pin } })));

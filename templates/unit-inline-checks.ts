@@ -1,13 +1,7 @@
-// Makes the start of a member's unit last until the member listens. Type=notify would make it last until the cluster
-// has a quorum, which blocks a script that starts the members in turn.
+// For callers of the library's `memberUnit`, whose hosts lack start-checks.sh: the same checks as self-contained lines.
 
-import { quoteExecArgument } from './quoting.js';
-
-export interface ReadinessPorts {
-  readonly client: number;
-  /** Only for a member that opens its client port once it has a quorum. */
-  readonly peer?: number;
-}
+import { quoteExecArgument, quoteShell, quoteShellIfNeeded } from './quoting.js';
+import type { ReadinessPorts, StartChecks } from './unit-checks.js';
 
 /** Together they stay below systemd's default TimeoutStartSec of 90. */
 const startSeconds = 60;
@@ -23,7 +17,7 @@ const untilListening = (port: string): string =>
 const waitLine = (seconds: number, script: string): string =>
   `ExecStartPost=-timeout ${seconds} sh -c ${quoteExecArgument(script)}`;
 
-export function readinessLines({ client, peer }: ReadinessPorts): readonly string[] {
+function readinessLines({ client, peer }: ReadinessPorts): readonly string[] {
   const purpose = `# Units that are ordered after this one wait until the member listens on port ${client} (hexadecimal ${hex(client)}).`;
   if (peer === undefined) return [purpose, waitLine(startSeconds, untilListening(hex(client)))];
   // Decided on the host, so that adding a member changes no unit, and restarts no other member.
@@ -35,3 +29,15 @@ export function readinessLines({ client, peer }: ReadinessPorts): readonly strin
     waitLine(quorumSeconds, untilListening(hex(client))),
   ];
 }
+
+function dataLines(dataLink: string): readonly string[] {
+  const link = quoteShellIfNeeded(dataLink);
+  const message = `error: the data of this member is missing: the target of ${dataLink} does not exist. Mount its disk, or run quorate recover`;
+  const script = `test -e ${link} || test ! -L ${link} || { echo ${quoteShell(message)}; exit 1; }`;
+  return [
+    '# Without its data, as when a disk is not mounted, the member must not create a new, empty cluster.',
+    `ExecStartPre=+sh -c ${quoteExecArgument(script)}`,
+  ];
+}
+
+export const inlineChecks: StartChecks = { dataLines, readinessLines };

@@ -1,0 +1,22 @@
+// The account that runs the members' units: `User` and `Group` in `cluster.systemd.Service`.
+
+import { directiveValues, type ServiceAccount } from '#templates';
+import { type Plan, serviceName } from './plan.js';
+
+export const accountField = 'cluster.systemd.Service.User';
+
+/** Undefined for Quorate's own account, which has the name of the unit. */
+export function customAccount({ cluster }: Plan): ServiceAccount | undefined {
+  const own = serviceName(cluster);
+  const user = directiveValues(cluster.systemd?.Service?.User).at(-1) ?? own;
+  const group = directiveValues(cluster.systemd?.Service?.Group).at(-1);
+  if (user === own && (group ?? own) === own) return undefined;
+  return group === undefined ? { user } : { user, group };
+}
+
+export const serviceAccount = (plan: Plan): ServiceAccount =>
+  customAccount(plan) ?? { user: serviceName(plan.cluster) };
+
+/** `USER` or `USER:GROUP`, as hosts report it. */
+export const formatAccount = ({ user, group }: ServiceAccount): string =>
+  group === undefined ? user : `${user}:${group}`;
