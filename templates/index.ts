@@ -10,6 +10,7 @@ export {
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
 export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.js';
+export { installerText } from './installer.js';
 export { type Kit, kitReadme } from './kit.js';
 export {
   etcdctlSources,

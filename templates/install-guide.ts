@@ -23,6 +23,8 @@ export interface InstallSteps {
   /** The options of `deploy --script` that only a new host needs. */
   readonly firstOptions: readonly string[];
   readonly files: readonly InstalledFile[];
+  /** Checks a member from its host. */
+  readonly healthCommand: string;
   /** Markdown: how to install the trees with another tool. */
   readonly byOtherTools: string;
 }
@@ -80,6 +82,8 @@ function installParagraphs({ members, release, firstOptions }: InstallGuide): re
     'Copy each installer to its host, and run it there as root. The cluster starts once all of them have run.\n' +
       "The installers contain the members' private keys, so delete them afterwards, on the hosts and in this folder.",
     codeBlock('sh install-NAME.sh && rm install-NAME.sh'),
+    'To review an installer first, run it with `--help`, which lists what it installs and how to read its code.\n' +
+      'On the host, `--dry-run` runs its checks, and prints what would change and whether the member would restart.',
   ];
 }
 
@@ -180,6 +184,9 @@ export function installGuide(guide: InstallGuide): string {
     ...installParagraphs(guide),
     ...authParagraphs(guide),
     ...accessParagraphs(guide),
+    '## Check a member',
+    'Run `quorate status --dir ..` here. Or run this as root on a host that has etcdctl:',
+    codeBlock(guide.healthCommand),
     '## Back up',
     ...backupParagraphs(guide),
     ...(keepsHistory

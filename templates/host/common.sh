@@ -124,7 +124,8 @@ await_upgrade() {
 run_action() {
   case $action in
     log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_member) "$action" "$@" ;;
-    await_started | await_portal | has_exited | has_bad_settings | lost_data) "$action" ;;
+    inspect_without_lock) inspect ;;
+    probe_without_writing | await_started | await_portal | has_exited | has_bad_settings | lost_data | package_facts) "$action" ;;
     lease | end_lease | copy_header | free_kilobytes | list_backups | send_backup) "$action" "$@" ;;
     foreign_process | foreign_unit | foreign_file | can_ask | ask_member | is_listening) "$action" "$@" ;;
     # These take the lock once their input is complete.

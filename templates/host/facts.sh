@@ -16,6 +16,9 @@ text_fact() { [ ! -r "$1" ] || echo "text $1 $(one_line_base64 "$1")"; }
 # Prints the key $1 with the version of Node.js in the release in folder $2, as its SBOM says.
 node_fact() { sed -n "s,.*pkg:generic/node@\([0-9.]*\).*,$1 \1,p" "$2/sbom.cdx.json" 2>/dev/null || true; }
 
+# The script that a purge runs stays after "apt-get remove".
+package_facts() { [ ! -e /var/lib/dpkg/info/etcd-server.postrm ] || echo "package etcd-server"; }
+
 inspect() {
   echo "architecture $(uname -m)"
   used_data | sed 's/^/data /'
@@ -26,6 +29,7 @@ inspect() {
   [ ! -r "$etc/upkeep.json" ] || echo "text $etc/upkeep.json $(sed -n '/^ *"age1/p' "$etc/upkeep.json" | base64 | tr -d '\n')"
   [ ! -r "$left" ] || [ -n "$(installed_settings)" ] || sed 's/^/setting /' "$left"
   runtime_facts
+  package_facts
   process
   listening_sockets | sed 's/^/port /'
   identify
@@ -50,13 +54,11 @@ address_facts() {
 }
 
 # What preflight checks. Only shell built-ins are used until the tools are known to be there.
-probe_host() {
+probe_without_writing() {
   # shellcheck disable=SC2046
   for each in $(missing_tools $(runtime_tools)); do echo "missing $each"; done
-  place=$(nearest_folder "$data")
   echo "clock $(($(microseconds) / 1000))"
   echo "free $(free_kilobytes)"
-  echo "sync $(sync_time "$place")"
   [ ! -L "$data" ] || echo "data-link $(readlink "$data")"
   for each in /etc "$data"; do [ -w "$(nearest_folder "$each")" ] || echo "read-only $each"; done
   for each in /var/tmp $(release_folders); do [ -w "$(nearest_folder "$each")" ] || echo "read-only-release $each"; done
@@ -67,6 +69,11 @@ probe_host() {
   [ "$run" = systemd ] || return 0
   other_store | sed 's/^/other-store /'
   systemctl list-units --type=service --state=running --plain --no-legend 2>/dev/null | awk '{print "running-unit", $1}'
+}
+
+probe_host() {
+  probe_without_writing
+  echo "sync $(sync_time "$(nearest_folder "$data")")"
 }
 
 # Tries a TCP connection to host $1, port $2. Without bash the result is unknown.

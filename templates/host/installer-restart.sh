@@ -42,13 +42,21 @@ await() {
   done
 }
 
+# Reduces lines in JSON to their level, message and error.
+plain_log() {
+  text='"(([^"\\]|\\.)*)"'
+  sed -E -e "s/.*\"level\":\"([a-z]+)\".*\"msg\":$text.*\"error\":$text.*/\\1: \\2: \\4/" \
+    -e "s/.*\"level\":\"([a-z]+)\".*\"msg\":$text.*/\\1: \\2/"
+}
+
 give_up() {
   # A stack trace pushes the cause out of the last lines.
   host log 300 | awk '/^(panic|fatal error): /{cause = $0; at = NR} END {if (at && at <= NR - 10) print cause}' >&2
-  host log 10 | grep . >&2 || echo "the log of $member is empty. If a pod does not start, the kubelet's log says why: journalctl -u kubelet" >&2
+  host log 10 | plain_log | grep . >&2 || echo "the log of $member is empty. If a pod does not start, the kubelet's log says why: journalctl -u kubelet" >&2
   if has "upgrade unconfirmed"; then
     host roll_back
     echo "error: the member failed with the new release, and was restarted with its previous one" >&2
+    [ -e "$files/release" ] || [ -z "$release" ] || echo "hint: check that the kubelet can pull the image $release" >&2
   elif host has_bad_settings; then
     host roll_back
     if await is_healthy "$(value start-seconds)"; then state="is healthy again"; else state="is not healthy yet"; fi

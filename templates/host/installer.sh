@@ -1,38 +1,54 @@
 #!/bin/sh
-# Installs one member of a cluster on this host, or updates it. Run it as root. It holds the member's private keys.
-# It changes only what differs, and restarts the member only if that is needed.
-#   --uninstall         removes everything but the data
-#   --uninstall --data  removes the data as well
-#   --replace-ca        after DIR was lost: installs although the member trusts another CA
-#   --recover           after the newest copy of DIR was lost: installs although the host was deployed from that copy
-#   --ignore-quorum     restarts the member although the cluster loses its quorum meanwhile
-# A tar archive follows this script, with the host script, the member's files, and the values that `value` reads.
 set -eu
 export PATH="/usr/local/sbin:/usr/local/bin:${PATH:-/usr/bin}:/usr/sbin:/usr/bin:/sbin:/bin"
-ignores_quorum=false
-case "$*" in
-  "" | --uninstall | "--uninstall --data" | --replace-ca | --recover) option=${1:-} ;;
-  --ignore-quorum) option='' ignores_quorum=true ;;
-  "--recover --ignore-quorum" | "--ignore-quorum --recover") option=--recover ignores_quorum=true ;;
-  *) echo "usage: sh $0 [--uninstall [--data] | --replace-ca | [--recover] [--ignore-quorum]]" >&2; exit 2 ;;
-esac
+
+usage() {
+  echo "usage: sh $0 [--help] [--dry-run] [--uninstall [--data] | --replace-ca | [--recover] [--ignore-quorum]]" >&2
+  exit 2
+}
+
+option='' is_dry_run=false deletes_data=false ignores_quorum=false
+for argument in "$@"; do
+  case $argument in
+    --help | -h) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0"; exit ;;
+    --dry-run) is_dry_run=true ;;
+    --data) deletes_data=true ;;
+    --ignore-quorum) ignores_quorum=true ;;
+    --uninstall | --replace-ca | --recover) [ -z "$option" ] || usage; option=$argument ;;
+    *) usage ;;
+  esac
+done
+if $deletes_data && [ "$option" != --uninstall ]; then usage; fi
+if $ignores_quorum && [ -n "$option" ] && [ "$option" != --recover ]; then usage; fi
 [ "$(id -u)" = 0 ] || { echo "run it as root" >&2; exit 1; }
 refuse() { printf 'error: %s; nothing was changed\nhint: %s\n' "$1" "$2" >&2; exit 1; }
 . ./tools.sh
 missing=
 for tool in $(missing_tools tail); do missing=${missing:+$missing, }$tool; done
 [ -z "$missing" ] || refuse "these commands are missing: $missing" "install them"
+
+# Unpacks the archive and the text files below this script into a temporary folder, which only root can read.
 files=$(mktemp -d)
 trap 'rm -rf "$files"' EXIT
 tail -n "+$(awk '$0 == "# ARCHIVE" {print NR + 1; exit}' "$0")" "$0" | tar -xf - -C "$files" 2>/dev/null || true
 [ -e "$files/end" ] || { echo "error: this script is incomplete; copy it again, as a binary file, or free some space in ${files%/*}" >&2; exit 1; }
+mkdir "$files/tree"
+tar -xpf "$files/tree.tar" -C "$files/tree"
+sed '/^# ARCHIVE$/q' "$0" >"$files/text"
+sed -n 's/^# FILE //p' "$files/text" | while read -r name; do
+  case $name in /*) copy=$files/tree$name ;; *) copy=$files/$name ;; esac
+  mkdir -p "${copy%/*}"
+  awk -v start="# FILE $name" '/^# (FILE |ARCHIVE$)/ {is_inside = ($0 == start); next} is_inside' "$files/text" >"$copy"
+  chmod 644 "$copy"
+done
 
 value() { sed -n "s/^$1 //p" "$files/values"; }
 member=$(value member) data=$(value data) release=$(value release)
+# Runs the function $1 of host.sh, which makes all changes to this host.
 host() { sh "$files/host.sh" "$(value command)" "$(value suffix)" "$data" "$member" "$(value port)" "$@"; }
 has() { grep -qx "$1" "$files/facts"; }
 fact() { sed -n "s/^$1 //p" "$files/facts"; }
-inspect() { host inspect >"$files/facts"; }
+inspect() { if $is_dry_run; then host inspect_without_lock; else host inspect; fi >"$files/facts"; }
 
 refuse_outdated() {
   refuse "this script is outdated: $1" "write the script from the newest copy of the cluster's folder. If that is lost: copy $(value crl) \
@@ -113,7 +129,7 @@ keeps() { [ -n "$(reason_to_keep "$1")" ]; }
 # Adds what deploy learns from its own clock and from the other members.
 host_report() {
   cat "$files/facts"
-  host probe_host
+  if $is_dry_run; then host probe_without_writing; else host probe_host; fi
   for use in release tools; do ! keeps "$use" || echo "keeps $use"; done
   echo "behind $(($(value written-at) - $(date +%s)))"
   ask_member /metrics | sed -n 's/^etcd_cluster_version{cluster_version="\([0-9]*[.][0-9]*\).*} 1$/running \1/p'
@@ -135,6 +151,12 @@ check_requirements() {
 has_release() { grep -qxF "program $release" "$files/facts" || grep -qF "program $release/" "$files/facts"; }
 
 lacks_release() { [ -n "$release" ] && ! has_release; }
+
+lacks_tools() { [ -e "$files/tools" ] && ! keeps tools && ! has "tools-release $(value tools)"; }
+
+drops_portal() { [ "$(value portal)" != true ] && has "file .*-portal.service"; }
+
+drops_upkeep() { [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; }
 
 install_release() {
   if [ -e "$files/release" ]; then
@@ -178,9 +200,9 @@ install_files() {
 }
 
 . ./installer-restart.sh
+. ./installer-dry-run.sh
 
-report() {
-  inspect
+warn_of_local_changes() {
   fact override | while read -r _ path; do
     echo "warning: the drop-in $path overrides the plan; move its settings to the plan. Instead of ExecStart=, deploy that program" >&2
   done
@@ -188,6 +210,11 @@ report() {
     echo "warning: not verified that its unit starts with the drop-in $path: systemctl restart $unit" >&2
   done
   fact disabled | sed 's/.*/warning: & does not start at boot: systemctl enable &/' >&2
+}
+
+report() {
+  inspect
+  warn_of_local_changes
   for path in $(changed_files); do
     echo "error: $path $(grep -F "defect $path " "$files/facts" | cut -d ' ' -f 3- | head -n 1 | grep . || echo "was not installed")" >&2
     exit 1
@@ -200,6 +227,7 @@ report() {
   fi
 }
 
+# MAIN: the checks, and then the changes.
 inspect
 if ! has "owner-state .*"; then
   if has "data .*" && [ "$option" = --uninstall ]; then refuse "$data has data of another installation" "move it away first"; fi
@@ -208,14 +236,13 @@ elif [ "$option" = --uninstall ] || ! has "owner-state archived"; then
 fi
 
 if [ "$option" = --uninstall ]; then
+  if $is_dry_run; then describe_removal; exit; fi
   host remove
   echo "removed $member"
-  [ "${2:-}" != --data ] || { host remove_data; echo "removed its data"; }
+  if $deletes_data; then host remove_data; echo "removed its data"; fi
   exit
 fi
 
-mkdir "$files/tree"
-tar -xpf "$files/tree.tar" -C "$files/tree"
 check_address
 if keeps release; then release=; fi
 check_requirements
@@ -232,11 +259,13 @@ restart=false
 if [ "$option" != --replace-ca ] && ! $ignores_quorum && is_running && needs_restart; then check_quorum; fi
 
 { reason_to_keep release; reason_to_keep tools; } | uniq | sed 's/^/warning: /' >&2
+if $is_dry_run; then describe_installation; exit; fi
+
 if lacks_release; then install_release; fi
-[ ! -e "$files/tools" ] || keeps tools || has "tools-release $(value tools)" || send upload_tools tools "$(value tools)"
+if lacks_tools; then send upload_tools tools "$(value tools)"; fi
 host record <"$files/record"
-if [ "$(value portal)" != true ] && has "file .*-portal.service"; then host remove_portal; fi
-if [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; then host remove_upkeep; fi
+if drops_portal; then host remove_portal; fi
+if drops_upkeep; then host remove_upkeep; fi
 install_files
 inspect
 if $restart || ! is_running || has_pending_restart; then restart_member
@@ -249,4 +278,3 @@ if [ "$(value portal)" = true ]; then
 fi
 report
 exit
-# ARCHIVE

@@ -54,8 +54,7 @@ runtime_facts() {
   [ ! -r "$etc/member.env" ] || sed -n 's/^ETCD_/setting ETCD_/p' "$etc/member.env"
   if has_lost_settings; then remembered_settings | sed 's/^/setting /'; fi
   ! has_own_unit || echo "account $(member_user)$(unit_value Group | sed 's/^/:/')"
-  # The package's script stays after "apt-get remove", and runs at a purge.
-  [ ! -e /var/lib/dpkg/info/etcd-server.postrm ] || echo "package etcd-server"
+  ! has_foreign_unit || echo "foreign-unit $units/$unit.service"
   text_fact "$etc/member.env"
   text_fact "$units/$unit.service"
   # Settings may have been installed since it started.

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { installAsPredicted } from './dry-run.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { copyInstaller, copyOf, folderWithPlan } from './site.js';
@@ -8,7 +9,7 @@ onServers.test('installers continue from an older or a new folder only on reques
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
-  await host.run('sh install.sh');
+  await installAsPredicted(t, host);
   const old = await copyOf(t, network, admin);
   const revocation = await admin.quorate('cert', 'revoke', 'eve', '--yes');
   t.is(revocation.code, 1);

@@ -11,6 +11,7 @@ const commits = {
   '0.3.0': '20460992',
   '0.4.0': 'a4c68e81',
   '0.5.0': '8639ede0',
+  '0.6.0': '6e342ad2',
 } as const;
 
 export type Release = keyof typeof commits;

@@ -350,7 +350,8 @@ for (const installation of installations) {
     ] as const) {
       const files = renderHost(createPlan({ ...cluster, ...shared }, member));
       const [check, create] = readUnit(files, `${service}.service`).ExecStartPre?.split('\n') ?? [];
-      t.true(check?.includes(`test -e /etc/${prefix}/.data `));
+      t.is(check, `+sh /etc/${prefix}/start-checks.sh require-data /etc/${prefix}/.data`);
+      t.true(files.has(`/etc/${prefix}/start-checks.sh`));
       t.is(create, `+install -d -m 0700 -o ${service} -g ${service} ${data}`);
       t.like(readUnit(files, `${service}.service`), {
         RequiresMountsFor: data,
@@ -517,7 +518,7 @@ for (const [title, cluster, expected] of podCases)
 /** `expected` matches `PATH: PROBLEM; HINT`. */
 const refusals: readonly (readonly [cluster: object, expected: RegExp])[] = [
   [service({ ExecStart: '/opt/etcd' }), /^cluster.systemd.Service.ExecStart: Quorate manages.*link it/],
-  [service({ User: 'root' }), /Service.User: .*account can't be chosen/],
+  [service({ User: 'root' }), /Service.User: .*can't run as root/],
   [service({ EnvironmentFile: '/etc/default/etcd' }), /EnvironmentFile: Quorate manages/],
   [service({ Environment: ['A=1', 'B=2 "ETCD_NAME=x"'] }), /Environment: Quorate manages ETCD_NAME/],
   [service({ Environment: '\\x45TCD_NAME=x' }), /Environment: is not a list of NAME=VALUE/],
@@ -538,7 +539,7 @@ const refusals: readonly (readonly [cluster: object, expected: RegExp])[] = [
   [service({ MemoryDenyWriteExecute: true }), /MemoryDenyWriteExecute: the included store/],
   [{ systemd: { Unit: { After: 'chronyd' } } }, /After: .*not the name of a unit/],
   [{ systemd: { Nice: 1 } }, /it belongs in cluster.systemd.Service/],
-  [{ user: 'store' }, /^cluster.user: .*account can't be chosen/],
+  [{ user: 'store' }, /^cluster.user: .*User and Group in cluster.systemd.Service/],
   [{ unitName: 'store' }, /^cluster.unitName: .*cluster.instance/],
   [{ certDir: '/etc/ssl/etcd' }, /^cluster.certDir: .*can't be chosen/],
   [{ manifestDir: '/etc/pods' }, /^cluster.manifestDir: .*can't be chosen/],

@@ -17,6 +17,8 @@ const unit = objectWith<templates.MemberUnit>({
   writesLogs: optional,
   prefix: optional,
   dataLink: ifGiven(text),
+  checksScript: optional,
+  account: optional,
   readinessPorts: ifGiven(objectWith({ client: required, peer: optional })),
   notifiesFromChild: optional,
   directives: ifGiven(objectWith<templates.UnitDirectives>({ Unit: optional, Service: optional })),
@@ -24,6 +26,7 @@ const unit = objectWith<templates.MemberUnit>({
 
 const copies = objectWith<templates.CertificateUnits>({
   user: text,
+  account: optional,
   from: text,
   to: text,
   files: listOf(text),

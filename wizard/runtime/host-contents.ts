@@ -93,10 +93,10 @@ function releaseSteps(plan: Plan): ReleaseSteps {
   return { release, firstOptions: [] };
 }
 
-const recordRows = ({ etc, dataLink }: HostLayout): InstalledFile[] => [
+const recordRows = ({ recordFile, dataLink }: HostLayout): InstalledFile[] => [
   row(
     'from the installer: records the cluster and member of this host, so that a wrong or outdated installer is refused',
-    `${etc}/deployment`,
+    recordFile,
   ),
   row('from the installer: a link to the data. The member does not start while the data is missing', dataLink),
 ];
@@ -135,15 +135,23 @@ function dataLinkLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readon
   ];
 }
 
+function healthCommand({ members }: Plan, { etc }: HostLayout): string {
+  const [port, ...others] = new Set(members.map(({ clientPort }) => clientPort));
+  const { ca, serverCertificate, serverKey } = memberFiles;
+  return (
+    `etcdctl --endpoints https://127.0.0.1:${others.length === 0 ? port : 'PORT'} --cacert ${etc}/${ca} \\\n` +
+    `  --cert ${etc}/${serverCertificate} --key ${etc}/${serverKey} endpoint health`
+  );
+}
+
 export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: number): InstallSteps {
-  const { service, suffix, upkeepTimer, portalUnit } = layout;
+  const { service, commandFolder, upkeepTimer, portalUnit } = layout;
   const portalMember = plan.portal?.member;
   const enabled = [
     `${service}.service`,
     ...(hasHostUpkeep(plan) ? [basename(upkeepTimer)] : []),
     ...(portalMember === undefined ? [] : [basename(portalUnit)]),
   ];
-  const commands = suffix === '' ? '/usr/local/bin' : `/opt/${service}/bin`;
   return {
     ...releaseSteps(plan),
     requirements: `Each host needs Linux with systemd ${minSystemdVersion} or later.`,
@@ -153,12 +161,13 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...(hasHostUpkeep(plan) ? upkeepRows(layout) : []),
       ...(portalMember === undefined ? [] : portalRows(layout, portalMember)),
       row(
-        `from the installer: the binary that the member runs, which is linked from \`${commands}\``,
+        `from the installer: the binary that the member runs, which is linked from \`${commandFolder}\``,
         `/opt/${service}/`,
       ),
       ...(layout.toolsRelease === undefined ? [] : [toolsRow(layout)]),
       ...recordRows(layout),
     ],
+    healthCommand: healthCommand(plan, layout),
     tuning:
       "To add directives to the members' unit, set `cluster.systemd` in the plan, as in `systemd: { Service: { MemoryMax: 4G } }`.\n" +
       `To override them on one host, create a drop-in with \`systemctl edit ${service}\`. Installers keep drop-ins.`,
@@ -208,6 +217,7 @@ export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, i
       row('from the installer: the manifest for the next start', `/etc/kubernetes/${layout.prefix}/`),
       ...recordRows(layout),
     ],
+    healthCommand: healthCommand(plan, layout),
     tuning:
       'To change fields of the pod, set `cluster.pod` in the plan, as in `pod: { resources: { requests: { memory: 1Gi } } }`.\n' +
       "Don't edit the manifest on a host: the next installer overwrites it.",

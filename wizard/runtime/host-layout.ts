@@ -1,4 +1,4 @@
-import type { HostScript, InstallSteps, Variables } from '#templates';
+import type { HostScript, InstallSteps, ServiceAccount, Variables } from '#templates';
 import { crlFileName } from '../dir/layout.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { splitUrls } from '../plan/listeners.js';
@@ -31,6 +31,8 @@ interface CommonLayout {
   readonly etc: string;
   /** The host scripts link it to the member's data, once there is any. */
   readonly dataLink: string;
+  /** Says whose member the host has. */
+  readonly recordFile: string;
   /** The path of the portal's unit. */
   readonly portalUnit: string;
   readonly upkeepTimer: string;
@@ -49,6 +51,12 @@ export interface HostLayout extends CommonLayout {
   /** The folder of the revocation list, relative to a member's tree. */
   readonly crlFolder: string;
   readonly startTimeoutMs: number;
+  /** Absent for a pod, which runs as root. */
+  readonly account?: ServiceAccount;
+  /** Where the commands of releases are linked; absent for a pod. */
+  readonly commandFolder?: string;
+  /** For an installer's header: how the member is started. */
+  startSummary(member: Member): string;
   /** What the portal's unit runs. */
   readonly portalCommand: string;
   /** The release at `toolsLink`; absent if no host needs one. */
@@ -76,6 +84,7 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
     prefix,
     etc: `/etc/${prefix}`,
     dataLink: `/etc/${prefix}/.data`,
+    recordFile: `/etc/${prefix}/deployment`,
     portalUnit: `${unitFolder}/${prefix}-portal.service`,
     upkeepTimer: `${unitFolder}/${prefix}-upkeep.timer`,
     backupFolder: `/var/backups/${prefix}`,

@@ -63,6 +63,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
     startTimeoutMs: 180_000,
     hostPath,
     portalCommand: 'quorate',
+    startSummary: (member) => `starts the member by copying its manifest to ${manifestPath(member)}`,
     settings,
     files: (member) => [manifest(member)],
     startFiles: (member) => [hostPath(manifestPath(member).slice(1))],

@@ -65,6 +65,14 @@ const nextAuthority: Round = {
       },
     },
     {
+      edits: [set('pki.organization', 'Acme')],
+      outcome: 'in effect',
+      async check(cluster) {
+        const served = await cluster.atEveryMember((member) => servedCertificate(cluster, member, 'clientPort'));
+        for (const { subject } of [...served, ...(await servedIssuers(cluster))]) assert.match(subject, /^O=Acme$/m);
+      },
+    },
+    {
       edits: [set('pki.caDays', 2000)],
       outcome: 'in effect',
       check: async (cluster) =>

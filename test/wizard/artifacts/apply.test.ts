@@ -133,6 +133,7 @@ test("files that the plan no longer needs are moved to retired/, and the user's 
   t.deepEqual(steps, [
     'remove members/m1/etc/quorate-crl/ca.crl.der: only needed with another engine or run mode',
     'remove members/m1/etc/quorate/member.env: only needed with another engine or run mode',
+    'remove members/m1/etc/quorate/start-checks.sh: only needed with another engine or run mode',
     ...['-certificates-changed.service', '-certificates.path', '-certificates.service', '.service'].map(
       (unit) => `remove members/m1/etc/systemd/system/quorate${unit}: only needed with another engine or run mode`,
     ),

@@ -152,6 +152,7 @@ async function writeScripts(
   ))
     terminal.result(terminal.path(path));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
+  terminal.say('with --dry-run, an installer only prints what it would change');
   const next = await stepAfterInstallers(workspace, members);
   if (next !== undefined) terminal.say(next);
 }

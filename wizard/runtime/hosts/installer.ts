@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { replaceFile } from '#pki';
-import { hostScript } from '#templates';
+import { hostScript, installerText } from '#templates';
 import { knownAuthorities, revokedSerials } from '../../dir/authority-history.js';
 import { memberFiles } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
@@ -11,6 +11,7 @@ import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import { isUnspecified } from '../../plan/address.js';
 import { hasHostUpkeep, listenAddress, type Member, metricsPort } from '../../plan/plan.js';
+import { formatAccount } from '../../plan/service-account.js';
 import { hostCrlPath } from '../host-layout.js';
 import { peersForRestart } from '../restart-quorum.js';
 import { renderRequirements } from './conditions.js';
@@ -61,6 +62,11 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     upkeep: hasHostUpkeep(plan),
     tools: tools?.id ?? '',
     data: layout.dataFolder(member),
+    'data-link': layout.dataLink,
+    record: layout.recordFile,
+    user: layout.account?.user ?? '',
+    group: layout.account?.group ?? '',
+    commands: layout.commandFolder ?? '',
     crl: hostCrlPath(layout),
     release: release?.id ?? '',
     'start-seconds': layout.startTimeoutMs / 1000,
@@ -71,18 +77,57 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     .join('');
 }
 
+function describeRelease({ id, archive, architecture }: Release): string {
+  if (archive === undefined) return `- has the kubelet pull ${id}`;
+  return `- installs the release ${id}, for ${architecture}`;
+}
+
+function describeEffects(member: Member, paths: readonly string[], options: InstallerOptions): string[] {
+  const { layout, release, tools } = options;
+  const { account, commandFolder } = layout;
+  const releases = [release, tools].filter((each) => each !== undefined);
+  return [
+    ...releases.map(describeRelease),
+    ...(commandFolder !== undefined && releases.length > 0 ? [`- links the commands from ${commandFolder}`] : []),
+    ...(account === undefined ? [] : [`- creates the system account ${formatAccount(account)}, unless it exists`]),
+    `- creates the data folder ${layout.dataFolder(member)}, and a link into it, ${layout.dataLink}`,
+    '- writes these files:',
+    ...[...paths, layout.recordFile].sort().map((path) => `    ${path}`),
+    `- ${layout.startSummary(member)}`,
+    '- restarts a running member only for a new release, or for files that it reads only at its start',
+  ];
+}
+
+/** Units, settings and scripts. */
+const isReviewable = (path: string): boolean => /\.(service|path|timer)$|\/(member\.env|start-checks\.sh)$/.test(path);
+
 /** Writes FOLDER/install-NAME.sh. @returns its path */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
   const { plan, dir, folder, layout, release, tools, requested } = options;
+  const files = [...(await hostFiles(options, member))];
+  const reviewable = files.filter(([path]) => isReviewable(path)).map(([path, content]) => [path, content.toString()]);
+  const text = installerText({
+    cluster: plan.cluster.name,
+    member: member.name,
+    host: member.host,
+    effects: describeEffects(
+      member,
+      files.map(([path]) => path),
+      options,
+    ),
+    files: {
+      values: valuesText(member, options),
+      ...Object.fromEntries(reviewable),
+      'host.sh': hostScript(layout.script),
+    },
+  });
   const contents = {
-    values: valuesText(member, options),
-    'host.sh': hostScript(layout.script),
     record: await renderHostRecord(member, options),
     requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools })),
     'keep-release': renderRequirements(reasonsToKeep('release', release, requested)),
     'keep-tools': renderRequirements(reasonsToKeep('tools', tools, requested)),
     history: await historyText(dir),
-    'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
+    'tree.tar': (await packFiles(new Map(files.filter(([path]) => !isReviewable(path))))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),
     ...(tools?.archive && { tools: (await tools.archive()).bytes }),
     // tar accepts an archive that is cut off between two files.
@@ -92,6 +137,6 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     streamTar(Object.entries(contents).map(([path, content]) => ({ path, mode: 0o600, content }))),
   );
   const path = join(folder, `install-${member.name}.sh`);
-  await replaceFile(path, Buffer.concat([Buffer.from(hostScript('installer')), archive]), 0o700);
+  await replaceFile(path, Buffer.concat([Buffer.from(text), archive]), 0o700);
   return path;
 }

@@ -176,6 +176,15 @@ test(passes, 'an IPv6 address in another spelling', 'address fd00::1\n', { membe
 test(passes, 'its own data, with quoted settings', `data log\n${installed.replace(/=(.*)/g, '="$1"')}`);
 test(refuses, 'data of another member', `data log\n${installed.replace('m1', 'm10')}`, /data of member m10 of/);
 
+test(
+  refuses,
+  'another account',
+  `data log\n${installed}account svc:staff\n`,
+  /svc:staff, which can't be changed to quorate/,
+);
+test(passes, 'the same account', `data log\n${installed}account quorate\n`);
+test(passes, 'another account for a member that never had data', `${installed}account svc\n`);
+
 const withConflicts: Setup = { member: { systemd: { Unit: { Conflicts: 'quorate.service etcd.service' } } } };
 test(
   refuses,
@@ -214,6 +223,12 @@ test(warns, 'too little space for a larger quota', '', /needs 24\.5 GB/, {
   member: { settings: { 'quota-backend-bytes': 8 * 1024 ** 3 } },
 });
 test(warns, 'no lack of space where data takes some', `free 6291456\ndata log\n${installed}`, /^$/);
+test(warns, "Debian's package", 'package etcd-server\n', /^purging .* data in \/var\/lib\/etcd/, getsEtcd('3.6.14'));
+test(warns, "the user of Debian's package", 'package etcd-server\n', /^purging .* user etcd/, {
+  ...getsEtcd('3.6.14'),
+  member: { dataDir: '/var/lib/etcd2' },
+});
+test(warns, "nothing if Debian's package shares nothing with the member", 'package etcd-server\n', /^$/);
 test(warns, 'a slow disk', 'sync 23400\n', /^its disk takes 23\.4 ms/);
 test(warns, 'an etcd without keys', 'other-store empty\n', /without keys: it will be stopped/);
 test(warns, 'a stopped etcd', 'other-store stopped\n', /does not get its keys/);

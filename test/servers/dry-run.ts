@@ -1,0 +1,35 @@
+import type { ExecutionContext } from 'ava';
+import type { Server } from './servers.js';
+
+/** `PATH INODE CHANGE-TIME` of each file and link that a member has in /etc. */
+const listFiles = async (host: Server): Promise<string[]> =>
+  (
+    await host.run(
+      "find /etc/quorate* /etc/systemd/system ! -type d ! -path '*.wants/*' -printf '%p %i %C@\\n' || true",
+    )
+  )
+    .split('\n')
+    .filter(Boolean);
+
+const readProcess = (host: Server): Promise<string> => host.run('systemctl show -p InvocationID quorate etcd');
+
+const readHost = (host: Server): Promise<string> =>
+  host.run(
+    "find /etc /opt /usr/local /run/quorate* -printf '%p %C@\\n' | sha256sum; ls -A /tmp /var/tmp /var/lib | grep -v systemd",
+  );
+
+/** Runs install.sh with and without --dry-run, and asserts that the first predicts the second. @returns the prediction */
+export async function installAsPredicted(t: ExecutionContext, host: Server): Promise<string> {
+  const [files, invocation, whole] = await Promise.all([listFiles(host), readProcess(host), readHost(host)]);
+  const prediction = await host.run('sh install.sh --dry-run 2>&1');
+  t.deepEqual([await readHost(host), await readProcess(host)], [whole, invocation]);
+  t.notRegex(prediction, /PRIVATE KEY|[A-Za-z0-9+/]{64}/);
+
+  const output = await host.run('sh install.sh');
+  const changed = (await listFiles(host)).filter((line) => !files.includes(line)).map((line) => line.split(' ')[0]);
+  const predicted = [...prediction.matchAll(/^would (?:create|replace) (\/\S+)$/gm)].map(([, path]) => path);
+  t.deepEqual(predicted.sort(), changed.sort());
+  t.is(/^would (re)?start m1/m.test(prediction), (await readProcess(host)) !== invocation);
+  t.is(/^would install the release \S+$/m.test(prediction), output.includes('installing the release'));
+  return prediction;
+}

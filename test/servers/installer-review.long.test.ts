@@ -1,0 +1,89 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
+import { engineNames } from '../../wizard/plan/values.js';
+import { releasedMain } from '../support/released.js';
+import { until } from '../support/wait.js';
+import { installAsPredicted } from './dry-run.js';
+import { adminAt, programOf, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.js';
+
+async function bootHost(t: ExecutionContext, engine: EngineName) {
+  const network = withCommandHost(t, await bootServers(t, 1));
+  const [host] = network.servers;
+  const admin = await folderWithPlan(t, network, { engine, run: 'systemd, filesOnly: true' });
+  const planFile = join(admin.dir, 'quorate.yaml');
+  const plan = await readFile(planFile, 'utf8');
+  /** Leaves install.sh on the host. @param fields of `cluster` */
+  const write = async (fields = '', writer = admin): Promise<void> => {
+    await writeFile(planFile, plan.replace('cluster: {', `$& ${fields}`));
+    await copyInstaller(writer, host, 'install.sh', ...programOf(engine));
+  };
+  return { network, host, admin, write };
+}
+
+for (const engine of engineNames) {
+  const unit = serviceName({ engine });
+
+  onServers.serial(`--dry-run predicts what an installer does: ${engine}`, async (t) => {
+    const { host, admin, write } = await bootHost(t, engine);
+    await write();
+    const first = await installAsPredicted(t, host);
+    t.regex(first, /would create the system user.*would start m1/s);
+    t.log(first);
+    const setting = 'settings: { max-txn-ops: 200 },';
+    await write(setting);
+    t.regex(await installAsPredicted(t, host), /\+ ETCD_MAX_TXN_OPS="?200.*would restart m1/s);
+    await admin.done('cert', 'renew', 'm1', '--yes');
+    await write(setting);
+    t.regex(await installAsPredicted(t, host), /would replace \S+server\.crt.*m1 needs no restart/s);
+    // The path unit copies the certificates once more.
+    await host.run('while systemctl list-jobs | grep -q quorate; do sleep 0.5; done');
+    t.notRegex(await installAsPredicted(t, host), /^would/m);
+
+    const state = await stateOf(host);
+    t.regex(
+      await host.run('sh install.sh --uninstall --data --dry-run'),
+      /would remove \S+peer\.key.*would delete the data/s,
+    );
+    t.is(await stateOf(host), state);
+
+    // This machine can't tell that a stopped member is installed.
+    await host.run(`systemctl stop ${unit}`);
+    await write('systemd: { Service: { User: other } },');
+    for (const option of ['--dry-run', ''])
+      await t.throwsAsync(host.run(`sh install.sh ${option}`), { message: /can't be changed to other/ });
+  });
+
+  onServers.serial(`a host of 0.6.0 takes the update with one restart: ${engine}`, async (t) => {
+    const { network, host, admin, write } = await bootHost(t, engine);
+    await write('', adminAt(t, network, admin.dir, await releasedMain('0.6.0')));
+    await host.run('sh install.sh');
+    await admin.done('bootstrap', '--yes');
+    const app = await clientOf(t, network, admin, 'app');
+    t.is(await app('put', '/app/a', 'kept'), 'OK');
+    const dropIn = `/etc/systemd/system/${unit}.service.d/own.conf`;
+    await host.run(`printf '[Service]\\nTasksMax=4000\\n' | install -D -m 644 /dev/stdin ${dropIn}`);
+
+    await write();
+    t.regex(await installAsPredicted(t, host), /would restart m1/);
+    t.regex(await host.run('sh install.sh'), /m1 needs no restart/);
+    t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
+    t.log((await host.run(`systemd-analyze security --threshold=16 ${unit}`)).trim().split('\n').at(-1));
+
+    await write("settings: { listen-metrics-urls: 'http://10.78.0.99:9379' },");
+    const failure = await t.throwsAsync(host.run('sh install.sh'), { message: /rolled back, and m1 is healthy again/ });
+    t.notRegex(failure.message, /"level":/);
+    t.log(failure.message);
+
+    await host.run(`systemctl restart ${unit} && bash -c ': </dev/tcp/127.0.0.1/2379'`);
+    await t.throwsAsync(host.run(`systemctl stop ${unit}; mv /var/lib/${unit} /root/disk; systemctl start ${unit}`));
+    await until('the log has the cause', async () =>
+      /data of this member is missing/.test(await host.run(`journalctl -u ${unit}`)),
+    );
+    await host.run(`mount --bind /root/disk /var/lib/${unit}`);
+    await until('the member is back', async () => (await app('get', '/app/a')) === '/app/a\nkept');
+  });
+}
