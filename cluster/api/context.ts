@@ -19,6 +19,9 @@ export interface CallContext {
   readonly token: string | undefined;
   /** The subject CN of the client's certificate, if its chain is verified. */
   readonly commonName: string | undefined;
+  readonly viaGateway: boolean;
+  /** The connection's certificate. Does not identify the caller on calls through the gateway. */
+  readonly certificate: ClientCertificate | undefined;
   /** Metadata `hasleader: true`: the client wants an error instead of a response when this member has no leader. */
   readonly leaderRequired: boolean;
   /** Aborts when the client has disconnected, its deadline has passed, or the call was ended by the server. */
@@ -52,7 +55,6 @@ export abstract class ServerCall implements CallContext {
   abstract readonly remote: string;
   abstract readonly unread: UnreadResponses;
   abstract readonly commonName: string | undefined;
-  /** The connection's certificate. Does not identify the caller on calls through the gateway. */
   abstract readonly certificate: ClientCertificate | undefined;
   user: string | undefined = undefined;
   requestBytes = 0;

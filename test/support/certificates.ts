@@ -14,6 +14,7 @@ export interface TestAuthority {
   readonly ca: string;
   /** For 127.0.0.1 and localhost unless names are given. */
   server(names?: readonly string[]): Promise<TlsFiles>;
+  /** An empty name gives a certificate for the gateway. */
   client(commonName: string): Promise<TlsFiles>;
 }
 
@@ -26,13 +27,16 @@ export async function testAuthority(t: ExecutionContext): Promise<TestAuthority>
   return {
     ca,
     server: (names = ['127.0.0.1', 'localhost']) => issued(authority, 'server', 'server', names),
-    client: (commonName) => issued(authority, 'client', commonName, []),
+    client: (commonName) =>
+      commonName === ''
+        ? issued(authority, 'proxy-client', '', ['localhost'])
+        : issued(authority, 'client', commonName, []),
   };
 }
 
 async function issued(
   authority: Authority,
-  profile: 'server' | 'client',
+  profile: 'server' | 'client' | 'proxy-client',
   commonName: string,
   names: readonly string[],
 ): Promise<TlsFiles> {

@@ -25,6 +25,13 @@ const memberMessage = ({ id, name, peerUrls, clientUrls, isLearner }: Member) =>
  */
 const handOverMs = 2000;
 
+/**
+ * Patroni before 3.3.9, 4.0.8 and 4.1.1 lists the members before it signs in. etcd runs such a request as the user in
+ * its own server certificate. Here, the caller is no user, and gets only this list.
+ */
+const isGatewayDiscovery = (context: CallContext): boolean =>
+  context.viaGateway && context.token === undefined && context.certificate !== undefined;
+
 /** Implements etcdserverpb.Cluster. */
 export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterMethods> {
   const { consensus, members, reconfiguration } = runner.state;
@@ -93,7 +100,7 @@ export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterM
 
     async memberList({ linearizable }, context) {
       if (linearizable) await consensus.linearize(context.signal);
-      await runner.checkAuthenticated(context);
+      if (!isGatewayDiscovery(context)) await runner.checkAuthenticated(context);
       return answer(members.list());
     },
   };

@@ -242,6 +242,29 @@ test('a certificate identifies the user of gRPC and is recorded with its serial,
   t.like(audit.records.at(-2), { user: 'root', authentication: 'token', gateway: true });
 });
 
+test('before it signs in, a gateway client with a certificate gets the member list and nothing else', async (t) => {
+  const authority = await testAuthority(t);
+  const [secure, plain] = [await startFront(t, { authority }), await startFront(t)];
+  const clients = [secure.client({ endpoints: [secure.url], tls: await authority.client('root') }), plain.client()];
+  for (const { auth } of clients) {
+    await auth.userAdd('root', 'secret-root');
+    await auth.userGrantRole('root', 'root');
+    await auth.enable();
+  }
+  const tls = await authority.client('');
+  const agent = new Agent(tls);
+  t.teardown(() => agent.destroy());
+  const send = async (path: string, body = {}, headers = {}): Promise<string> =>
+    (await postSecurely(agent, `${secure.url}/v3/${path}`, body, headers))[1];
+
+  t.regex(await send('cluster/member/list'), /"clientURLs"/);
+  t.regex(await send('cluster/member/list', {}, { authorization: 'made-up' }), /invalid auth token/);
+  for (const path of ['kv/range', 'kv/put']) t.regex(await send(path, { key: b('k') }), /user name is empty/);
+  for (const path of ['cluster/member/remove', 'auth/user/list']) t.regex(await send(path), /user name is empty/);
+  await t.throwsAsync(secure.client({ endpoints: [secure.url], tls }).memberList(), { code: 'user-empty' });
+  t.is((await post(`${plain.url}/v3/cluster/member/list`, {})).status, 400);
+});
+
 function postSecurely(agent: Agent, url: string, body: object, headers: object): Promise<readonly [number, string]> {
   return new Promise((resolve, reject) => {
     const request = httpsRequest(url, { method: 'POST', agent, headers: { ...headers } }, async (response) => {

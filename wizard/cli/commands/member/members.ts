@@ -62,11 +62,7 @@ const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): Membe
 export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
   terminal.checklist('Update the clients', [
-    ...(applicationOf(plan) === 'patroni'
-      ? [
-          "update etcd3.hosts in every patroni.yml; with use_proxies, Patroni can't start unless the first host is a running member",
-        ]
-      : []),
+    ...(applicationOf(plan) === 'patroni' ? ['update etcd3.hosts in every patroni.yml'] : []),
     ...(isFilesOnly(plan) && plan.portal?.member !== undefined
       ? [`give the portal on ${plan.portal.member} the new endpoints first: ${runtimeFor(plan).texts.deliver(dir)}`]
       : []),
