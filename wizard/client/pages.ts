@@ -18,12 +18,13 @@ export async function fetchPage(
   tls: TlsCredentials,
   signal: AbortSignal,
   post?: string,
+  headers: Readonly<Record<string, string>> = {},
 ): Promise<{ status: number; body: string }> {
   const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
   return new Promise((resolve, reject) => {
     const request = url.startsWith('https:') ? requestTls : requestPlain;
     const method = post === undefined ? 'GET' : 'POST';
-    const options = { method, ...tls, ...tunnel, allowPartialTrustChain: true, agent: false, signal };
+    const options = { method, headers, ...tls, ...tunnel, allowPartialTrustChain: true, agent: false, signal };
     const asked = request(url, options, (response) => {
       const body = readAtMost(response, maxBytes, () => new Error('response too large'));
       resolve(body.then((bytes) => ({ status: response.statusCode ?? 0, body: String(bytes) })));

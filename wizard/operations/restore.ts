@@ -22,7 +22,7 @@ export interface RestoreOptions
 }
 
 /** The new cluster, and those of its members whose data is created here. */
-export type RestoreLayout = Pick<SnapshotRestoreOptions, 'members' | 'token' | 'targets'>;
+export type RestoreLayout = Pick<SnapshotRestoreOptions, 'members' | 'token' | 'targets' | 'supersedesAt'>;
 
 export interface RestoreResult {
   readonly engine: EngineName;
@@ -84,13 +84,16 @@ function layoutOf({ cluster, members }: Plan, folderOf: (member: Member) => stri
 
 /** Restored data never exists without its record, even if this process is killed. */
 async function restoreRecorded(
-  { plan, dir }: Workspace,
+  { plan, dir, now, runtime }: Workspace,
   layout: RestoreLayout,
   options: RestoreOptions,
 ): Promise<RestoreResult> {
   const before = await readRestoreRecord(dir);
   const used = before?.revision ?? 0;
-  const { revision, run } = await prepare(plan.cluster.engine, layout, options, used);
+  // Data that is copied by hand may reach only some of the members.
+  const replacesAll = runtime.driver.control !== 'none';
+  const order = replacesAll ? { ...layout, supersedesAt: now() } : layout;
+  const { revision, run } = await prepare(plan.cluster.engine, order, options, used);
   await writeRestoreRecord(dir, {
     ...before,
     revision: Math.max(used, revision),
@@ -101,7 +104,7 @@ async function restoreRecorded(
     await writeRestoreRecord(dir, before);
     throw error;
   });
-  if (!enginesByName[result.engine].waitsForTokenIndex) return result;
+  if (replacesAll || !enginesByName[result.engine].waitsForTokenIndex) return result;
   return { ...result, staleTokenUsers: plan.access.users.flatMap(({ name, password }) => (password ? name : [])) };
 }
 

@@ -22,6 +22,19 @@ const walSegmentBytes = 64_000_000;
 const databasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db');
 const hex = (value: number): string => value.toString(16).padStart(16, '0');
 
+const epochMs = Date.UTC(2026, 0);
+const entriesPerSecond = 100_000;
+
+/**
+ * A log position that grows faster than that of any cluster. Clients remember the old one: etcd holds a request until
+ * its log reaches the index in the auth token, and Patroni rejects a lower term. The snapshot does not show how far the
+ * cluster got afterwards, and may be restored twice, so the position comes from the clock.
+ */
+function positionAt(time: Date): Pick<EtcdRaftState, 'index' | 'term'> {
+  const seconds = Math.max(1, Math.floor((time.getTime() - epochMs) / 1000));
+  return { term: seconds, index: seconds * entriesPerSecond };
+}
+
 /**
  * Members get the same IDs as from `etcdutl snapshot restore`, so either can restore any member of one cluster.
  * @param summary of `order.file`
@@ -35,7 +48,8 @@ export async function restoreEtcdSnapshot(
   await checkTargetsEmpty(order.targets);
   if (!summary.hasDigest && !order.skipHashCheck) throw missingDigestError(order.file);
   const members = initialMembers(order.members, order.token).toSorted((a, b) => Number(a.id - b.id));
-  const state = { members, index: members.length, term: 1 };
+  const start = order.supersedesAt === undefined ? { index: members.length, term: 1 } : positionAt(order.supersedesAt);
+  const state = { members, ...start };
   const raiseTo = order.bump > 0 ? summary.revision + order.bump : undefined;
   const snapshot = SnapshotReader.open(order.file);
   await populateDataDirs(order.targets, async (targets) => {

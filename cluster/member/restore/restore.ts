@@ -24,6 +24,11 @@ export interface SnapshotRestoreOptions {
   readonly skipHashCheck: boolean;
   /** Increases the revision by this amount and compacts everything before; 0 leaves it. */
   readonly bump: number;
+  /**
+   * Starts etcd's log beyond any that the cluster had at this time. Only for a restore that replaces the data of all
+   * members, because one member with this log would overwrite the others.
+   */
+  readonly supersedesAt?: Date;
 }
 
 export interface SnapshotRestoreResult extends RestoredState {

@@ -22,10 +22,7 @@ export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): vo
   for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(steps)]) terminal.warn(warning);
 }
 
-export function sayRevision(
-  terminal: Terminal,
-  { revision, bump, isKubernetes, staleTokenUsers = [] }: RestoreResult,
-): void {
+export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {
   const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
   if (bump > 0)
     terminal.say(
@@ -33,6 +30,10 @@ export function sayRevision(
     );
   else if (isKubernetes)
     terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
+}
+
+/** Call it last, so that the warning is not overlooked. */
+export function warnOfStaleTokens(terminal: Terminal, { staleTokenUsers = [] }: RestoreResult): void {
   if (staleTokenUsers.length > 0)
     terminal.warn(
       `once the restored cluster runs, restart the clients that sign in with a password (${staleTokenUsers.join(', ')}): etcd leaves requests with their old tokens unanswered`,

@@ -32,10 +32,7 @@ judge('etcd', 'etcdctl').test('a snapshot migrates keys and access to the other 
     cluster.writePlan((plan) => plan.replace(`engine: ${from}`, `engine: ${to}`));
     await run('apply');
     renameSync(cluster.at('data'), cluster.at(`data.${from}`));
-    t.is(
-      /restart the clients that sign in with a password \(web\)/.test(await run('snapshot', 'restore', file)),
-      to === 'etcd',
-    );
+    t.notRegex(await run('snapshot', 'restore', file), /sign in with a password/);
     await run('up', '-d');
     await asApp(async (client) => {
       t.is(text((await client.get('/app/hello'))?.value), 'world');

@@ -24,7 +24,7 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Terminal } from '../../terminal.js';
 import { findPlan, readWorkspace } from '../plan-file.js';
-import { sayRevision } from '../recovery-review.js';
+import { sayRevision, warnOfStaleTokens } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
@@ -76,13 +76,18 @@ async function restorePlannedMembers(
   const { engine } = workspace.plan.cluster;
   if ((engineOf(given) ?? engine) !== engine)
     throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
+  let restored: RestoreResult | undefined;
   const next = await restoreCluster(workspace, options, {
     mayReplace: given.yes === true || terminal.interactive,
     replaceData: () => replaceData(context, given, workspace, options),
-    onRestored: (result) => sayRestored(terminal, given, result),
+    onRestored(result) {
+      restored = result;
+      sayRestored(terminal, given, result);
+    },
   });
   if (next === 'deploy') await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
   if (next === 'start') terminal.say(`next: ${workspace.runtime.texts.startRestored}`);
+  if (restored !== undefined) warnOfStaleTokens(terminal, restored);
 }
 
 /** Shows the steps of the recovery that replaces the data, and asks for confirmation. */

@@ -1,0 +1,30 @@
+import { readFileSync } from 'node:fs';
+import { fetchPage } from '../../../../wizard/client/pages.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+
+judge('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
+  const { cluster, done } = await prepared(t, { engine: 'etcd' });
+  await done('up -d');
+  await done('user add pg --for patroni');
+  await done(`snapshot save ${cluster.at('../backup.db')}`);
+  const read = (file: string): string => readFileSync(cluster.at(`users/pg/${file}`), 'utf8').trim();
+  const tls = { ca: read('ca.crt'), cert: read('pg-gateway.crt'), key: read('pg-gateway.key') };
+  const post = async (path: string, request: object, headers = {}) => {
+    const url = `https://127.0.0.1:${cluster.members[0]?.clientPort}/v3/${path}`;
+    return JSON.parse((await fetchPage(url, tls, AbortSignal.timeout(20_000), JSON.stringify(request), headers)).body);
+  };
+  const signIn = () => post('auth/authenticate', { name: 'pg', password: read('pg.password') });
+
+  for (const round of ['first', 'second']) {
+    const before = await signIn();
+    t.notRegex(await done(`snapshot restore ${cluster.at('../backup.db')} --yes`), /sign in with a password/);
+    const response = await post('kv/range', { key: btoa('/service/a') }, { authorization: before.token });
+    t.regex(response.message, /invalid auth token/, round);
+    t.true(Number((await signIn()).header.raft_term) > Number(before.header.raft_term), round);
+  }
+
+  await done('down');
+  cluster.writePlan((text) => text.replace('engine: etcd', 'engine: etcd, run: external'));
+  t.regex(await done(`snapshot restore ${cluster.at('../backup.db')} --yes`), /restart the clients .*\(pg\).*\n$/);
+});
