@@ -10,6 +10,10 @@ export interface ApplicationConnection {
   readonly ca: string;
   readonly certificate: string;
   readonly key: string;
+  /** Where the application keeps its keys, unless that is its default. */
+  readonly prefix?: string | undefined;
+  /** Only if it signs in with a password. */
+  readonly username?: string | undefined;
 }
 
 const addressesOf = (endpoints: readonly string[]): string[] => endpoints.map((url) => url.replace('https://', ''));
@@ -27,33 +31,47 @@ function toYaml(value: object): string {
   return document.toString({ lineWidth: 0, directives: false, flowCollectionPadding: false });
 }
 
-/** For patroni.yml. Omits `use_proxies`, with which Patroni can't start while the first host is down. */
-export const patroniSettings = ({ endpoints, ca, certificate, key }: ApplicationConnection, username: string): string =>
-  toYaml({
-    etcd3: {
-      hosts: addressesOf(endpoints),
-      protocol: 'https',
-      cacert: ca,
-      cert: certificate,
-      key,
-      username,
-      password: 'PASSWORD',
-    },
-  });
+const passwordPlaceholder = 'PASSWORD';
 
-/** Replaces the password or its placeholder, if the settings have one. */
-export const withSettingsPassword = (settings: string, password: string): string =>
-  settings.replace(/(?<=\n {2}password: )[^\n]*/, () => JSON.stringify(password));
+const loginOf = ({ username }: ApplicationConnection): object =>
+  username === undefined ? {} : { username, password: passwordPlaceholder };
+
+/** For patroni.yml. */
+export function patroniSettings(connection: ApplicationConnection): string {
+  const { endpoints, ca, certificate, key, prefix } = connection;
+  const tls = { protocol: 'https', cacert: ca, cert: certificate, key };
+  return toYaml({ namespace: prefix, etcd3: { hosts: addressesOf(endpoints), ...tls, ...loginOf(connection) } });
+}
+
+/** In a Corefile, a backslash escapes only a quotation mark. */
+const corefileWord = (text: string): string => (/[\s"#{}]/.test(text) ? `"${text.replaceAll('"', '\\"')}"` : text);
 
 /** For a server block of the Corefile. */
-export function corednsSettings({ endpoints, ca, certificate, key }: ApplicationConnection): string {
-  const files = [certificate, key, ca].map((path) => (/\s/.test(path) ? JSON.stringify(path) : path));
-  return `etcd {\n  endpoint ${endpoints.join(' ')}\n  tls ${files.join(' ')}\n}\n`;
+export function corednsSettings({ endpoints, ca, certificate, key, prefix, username }: ApplicationConnection): string {
+  const directives = [
+    ...(prefix === undefined ? [] : [['path', prefix]]),
+    ['endpoint', ...endpoints],
+    ['tls', certificate, key, ca],
+    ...(username === undefined ? [] : [['credentials', username, passwordPlaceholder]]),
+  ];
+  const lines = directives.map((words) => `  ${words.map(corefileWord).join(' ')}\n`);
+  return `etcd {\n${lines.join('')}}\n`;
 }
 
 /** For traefik.yml. */
-export const traefikSettings = ({ endpoints, ca, certificate, key }: ApplicationConnection): string =>
-  toYaml({ providers: { etcd: { endpoints: addressesOf(endpoints), tls: { ca, cert: certificate, key } } } });
+export function traefikSettings(connection: ApplicationConnection): string {
+  const { endpoints, ca, certificate, key, prefix } = connection;
+  const tls = { ca, cert: certificate, key };
+  return toYaml({
+    providers: { etcd: { rootKey: prefix, endpoints: addressesOf(endpoints), tls, ...loginOf(connection) } },
+  });
+}
+
+/** Replaces the password or its placeholder, if the settings have one. */
+export const withSettingsPassword = (settings: string, password: string): string =>
+  settings
+    .replace(/(?<=\n +password: )[^\n]*/, () => JSON.stringify(password))
+    .replace(/(?<=\n +credentials \S+ )[^\n]*/, () => corefileWord(password));
 
 export interface ApplicationGuide {
   readonly title: string;

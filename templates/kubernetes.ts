@@ -176,6 +176,8 @@ export type KubeadmVersion = (typeof kubeadmVersions)[number];
 /** An etcd cluster that kubeadm does not manage (external etcd). */
 export interface ExternalEtcd {
   readonly apiVersion: KubeadmVersion;
+  /** Instead of /registry/. Needs v1beta4. */
+  readonly prefix?: string | undefined;
   readonly endpoints: readonly string[];
   /** Paths on the hosts of the control plane. */
   readonly caFile: string;
@@ -184,11 +186,17 @@ export interface ExternalEtcd {
 }
 
 /** The document for `kubeadm init --config`. kubeadm has defaults for everything else in it. */
-export function kubeadmConfiguration({ apiVersion, ...external }: ExternalEtcd): string {
+export function kubeadmConfiguration({ apiVersion, prefix, ...external }: ExternalEtcd): string {
+  const extraArgs = [
+    { name: 'etcd-prefix', value: prefix },
+    // Compaction affects all keys, so it is left to the store.
+    { name: 'etcd-compaction-interval', value: '0s' },
+  ];
   const configuration = {
     apiVersion: `kubeadm.k8s.io/${apiVersion}`,
     kind: 'ClusterConfiguration',
     etcd: { external },
+    ...(prefix !== undefined && { apiServer: { extraArgs } }),
   };
   return yamlDocuments([configuration]);
 }

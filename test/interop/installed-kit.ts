@@ -16,13 +16,14 @@ export function installKit(t: ExecutionContext, dir: string, user: string): Inst
   const [copy, layers] = [temporaryFolder(t), temporaryFolder(t)];
   cpSync(join(dir, 'users', user), copy, { recursive: true });
   const read = (file: string): string => readFileSync(join(copy, file), 'utf8');
-  const [, install] = /^ {4}sudo (install .*)$/m.exec(read('README.md')) ?? [];
+  const [, install, account] = /^ {4}sudo (install .* -o (\S+) .*)$/m.exec(read('README.md')) ?? [];
   assert(install, 'the README says how to install the files');
   const script = `
     mount -t tmpfs none ${dir}
     mount -t tmpfs none ${layers}
     mkdir -m 755 ${layers}/upper ${layers}/work
     mount -t overlay none -o lowerdir=/etc,upperdir=${layers}/upper,workdir=${layers}/work /etc
+    id ${account} >/dev/null 2>&1 || useradd --system ${account}
     (cd ${copy} && ${install})
     exec "$@"`;
   return { read, wrapper: ['unshare', '--mount', 'sh', '-ec', script, 'sh'] };

@@ -1,42 +1,29 @@
 // Each preset with the real application, and the settings in its kit.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import { onServersWith } from '../servers/servers.js';
 import { temporaryFolder } from '../support/folders.js';
 import { copyOut } from '../support/kit-copies.js';
-import { plannedCluster, rootClient } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
 import { execute, startProgram } from '../support/programs.js';
 import { judge } from '../support/required-tools.js';
 import { inKit, shell } from '../support/shell.js';
 import { eventually } from '../support/wait.js';
-import { done, jsonOf } from '../wizard/portal/kits.js';
+import { startApiServer } from './api-server.js';
+import { type StoreKind, startStore } from './application-stores.js';
 import { installKit } from './installed-kit.js';
 
-/** @param user a preset, or an application */
-async function withPreset(t: ExecutionContext, engine: 'included' | 'etcd', user: string, host = '127.0.0.1') {
-  const cluster = await plannedCluster(t, { engine });
-  cluster.writePlan((text) => text.replaceAll('127.0.0.1', host));
-  await done(t, cluster, 'apply');
-  await done(t, cluster, 'up', '--detach');
-  const isPreset = user === 'read-only';
-  if (isPreset) await done(t, cluster, 'role', 'add', user, '--preset', user);
-  t.regex(await done(t, cluster, 'user', 'add', user, isPreset ? '--role' : '--for', user), /^verified/m);
-  const [folder, kit] = [temporaryFolder(t), copyOut(cluster, `users/${user}`)];
+/** @param grant options of `user add`; none for the preset */
+async function withKit(t: ExecutionContext, kind: StoreKind, user: string, grant: string, host?: string) {
+  const { dir, run } = await startStore(t, kind, host);
+  t.regex(await run(`user add ${user} --for ${user} ${grant}`.trim()), /^verified/m);
   const nothingDenied = async (): Promise<void> => {
-    if (engine === 'included') t.deepEqual((await jsonOf(t, cluster, 'access', 'denied', '--user', user)).requests, []);
+    if (kind === 'included') t.regex(await run(`access denied --user ${user} --json`), /"requests": ?\[\]/);
   };
-  return {
-    cluster,
-    folder,
-    kit,
-    root: rootClient(t, cluster),
-    settings: (file: string) => readFileSync(join(kit, file), 'utf8').replaceAll(`/etc/${user}/etcd`, kit),
-    nothingDenied,
-  };
+  return { run, folder: temporaryFolder(t), kit: installKit(t, dir, user), nothingDenied };
 }
 
 let links = 0;
@@ -61,101 +48,119 @@ async function createLink(t: ExecutionContext) {
 const prints = (line: string, expected: RegExp) =>
   eventually(`${line} prints ${expected}`, async () => expected.test((await shell(line)).stdout) || undefined);
 
-for (const engine of ['included', 'etcd'] as const) {
-  const needs = (...programs: readonly string[]) => judge(...programs, ...(engine === 'etcd' ? ['etcd'] : []));
-
-  needs('etcdctl').serial(`${engine}: read-only reads every key and writes none`, async (t) => {
-    const { kit, root } = await withPreset(t, engine, 'read-only');
-    await root.put('any', 'value');
-    t.is((await inKit(kit, 'read-only', "etcdctl get --prefix ''")).stdout, 'any\nvalue\n');
-    t.regex((await inKit(kit, 'read-only', 'etcdctl put any other')).stderr, /permission denied/);
+for (const kind of ['included', 'etcd'] as const)
+  judge('etcd', 'etcdctl').serial(`${kind}: read-only reads every key and writes none`, async (t) => {
+    const { dir, run } = await startStore(t, kind);
+    await run('role add read-only --preset read-only');
+    await run('user add ann --role read-only');
+    await run('kv put --as root any value');
+    const kit = copyOut({ at: (path) => join(dir, path) }, 'users/ann');
+    t.is((await inKit(kit, 'ann', "etcdctl get --prefix ''")).stdout, 'any\nvalue\n');
+    t.regex((await inKit(kit, 'ann', 'etcdctl put any other')).stderr, /permission denied/);
   });
 
-  needs('traefik', 'curl').serial(`${engine}: Traefik reads and watches its routes`, async (t) => {
-    const { folder, root, settings, nothingDenied } = await withPreset(t, engine, 'traefik');
+for (const [kind, grant, root] of [
+  ['included', '', 'traefik'],
+  ['etcd', '', 'traefik'],
+  ['included', '--read edge', 'edge'],
+  ['adopted', '--read teams/edge', 'teams/edge'],
+] as const)
+  onServersWith('traefik', 'curl').serial(`${kind}: Traefik reads and watches its routes in ${root}`, async (t) => {
+    const { folder, run, kit, nothingDenied } = await withKit(t, kind, 'traefik', grant);
     const port = await freePort();
-    await root.put('traefik/http/routers/a/service', 'ping@internal');
-    await root.put('traefik/http/routers/a/rule', 'Path(`/first`)');
+    await run(`kv put --as root ${root}/http/routers/a/service ping@internal`);
+    await run(`kv put --as root ${root}/http/routers/a/rule Path("/first")`);
     const own = {
       global: { checkNewVersion: false },
       ping: { manualRouting: true },
       entryPoints: { web: { address: `127.0.0.1:${port}` } },
     };
-    writeFileSync(join(folder, 'traefik.yml'), stringify(own) + settings('traefik-etcd.yml'));
-    startProgram(t, ['traefik', `--configFile=${folder}/traefik.yml`]);
+    writeFileSync(join(folder, 'traefik.yml'), stringify(own) + kit.read('traefik-etcd.yml'));
+    startProgram(t, [...kit.wrapper, 'traefik', `--configFile=${folder}/traefik.yml`]);
     await prints(`curl -s http://127.0.0.1:${port}/first`, /^OK$/);
-    await root.put('traefik/http/routers/a/rule', 'Path(`/second`)');
+    await run(`kv put --as root ${root}/http/routers/a/rule Path("/second")`);
     await prints(`curl -s http://127.0.0.1:${port}/second`, /^OK$/);
     t.regex((await shell(`curl -s http://127.0.0.1:${port}/first`)).stdout, /404/);
     await nothingDenied();
   });
 
-  for (const [program, situation, changes] of [
-    ['patroni', 'with use_proxies', () => ({ use_proxies: true })],
-    ['patroni-4', 'with the unchanged settings', () => ({})],
-    ['patroni-4', 'while its first host is down', (hosts: string[]) => ({ hosts: ['127.0.0.1:2379', ...hosts] })],
-  ] as const)
-    onServersWith(program, 'pg_ctlcluster', 'setpriv', 'curl').serial(
-      `${engine}: ${program} elects a leader and starts PostgreSQL ${situation}`,
-      async (t) => {
-        const link = await createLink(t);
-        const { cluster, folder, nothingDenied } = await withPreset(t, engine, 'patroni', link.near);
-        const kit = installKit(t, cluster.dir, 'patroni');
-        const api = `${link.far}:8008`;
-        const { etcd3 } = parse(kit.read('patroni-etcd.yml'));
-        const settings = {
-          scope: 'db',
-          name: 'one',
-          restapi: { listen: api, connect_address: api },
-          etcd3: { ...etcd3, ...changes(etcd3.hosts) },
-          bootstrap: { dcs: { loop_wait: 2 } },
-          postgresql: {
-            listen: '127.0.0.1:5432',
-            data_dir: `${folder}/data`,
-            pgpass: `${folder}/pgpass`,
-            bin_dir: `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql')[0]}/bin`,
-            parameters: { unix_socket_directories: folder },
-            authentication: { superuser: { username: 'postgres' }, replication: { username: 'replica' } },
-          },
-        };
-        writeFileSync(join(folder, 'patroni.yml'), JSON.stringify(settings));
-        // PostgreSQL refuses to run as root.
-        await shell(`chown -R postgres ${folder}`);
-        const asPostgres = [
-          'setpriv',
-          '--reuid=postgres',
-          '--regid=postgres',
-          '--clear-groups',
-          'env',
-          `--chdir=${folder}`,
-        ];
-        const output = startProgram(t, [...link.wrapper, ...kit.wrapper, ...asPostgres, program, 'patroni.yml']);
-        await prints(`curl -s --noproxy '*' -o /dev/null -w '%{http_code}' http://${api}/leader`, /^200$/).catch(() =>
-          t.fail(output()),
-        );
-        const leader = await inKit(
-          cluster.at('users/root'),
-          'root',
-          'etcdctl get --print-value-only /service/db/leader',
-        );
-        t.is(leader.stdout, 'one\n');
-        await nothingDenied();
-      },
-    );
+interface PatroniCase {
+  readonly kind: StoreKind;
+  readonly program: string;
+  readonly grant: string;
+  readonly edit?: (settings: string) => string;
+}
+
+/** Waits until it leads. */
+async function startPatroni(t: ExecutionContext, { kind, program, grant, edit = String }: PatroniCase) {
+  // The adopted etcd listens only on loopback.
+  const link = kind === 'adopted' ? { near: '127.0.0.1', far: '127.0.0.1', wrapper: [] } : await createLink(t);
+  const store = await withKit(t, kind, 'patroni', grant, link.near);
+  const { folder, kit } = store;
+  const api = `${link.far}:${await freePort()}`;
+  const own = {
+    scope: 'db',
+    name: 'one',
+    restapi: { listen: api, connect_address: api },
+    bootstrap: { dcs: { loop_wait: 2 } },
+    postgresql: {
+      listen: `127.0.0.1:${await freePort()}`,
+      data_dir: `${folder}/data`,
+      pgpass: `${folder}/pgpass`,
+      bin_dir: `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql')[0]}/bin`,
+      parameters: { unix_socket_directories: folder },
+      authentication: { superuser: { username: 'postgres' }, replication: { username: 'replica' } },
+    },
+  };
+  writeFileSync(join(folder, 'patroni.yml'), stringify(own) + edit(kit.read('patroni-etcd.yml')));
+  // PostgreSQL refuses to run as root.
+  await shell(`chown -R postgres ${folder}`);
+  const asPostgres = `setpriv --reuid=postgres --regid=postgres --clear-groups env --chdir=${folder}`.split(' ');
+  startProgram(t, [...link.wrapper, ...kit.wrapper, ...asPostgres, program, 'patroni.yml']);
+  const curl = `curl -s --noproxy '*' --max-time 10 -o /dev/null -w '%{http_code}' http://${api}`;
+  await prints(`${curl}/primary`, /^200$/);
+  return { ...store, curl };
+}
+
+for (const program of ['patroni', 'patroni-4']) {
+  const { serial } = onServersWith(program, 'pg_ctlcluster', 'setpriv', 'curl');
+
+  for (const kind of ['included', 'adopted'] as const)
+    serial(`${kind}: ${program} starts PostgreSQL from the settings for its own prefix`, async (t) => {
+      const { run, nothingDenied } = await startPatroni(t, { kind, program, grant: '--readwrite /pg/' });
+      t.regex(await run('kv get --as root /pg/db/leader'), /^one$/m);
+      await nothingDenied();
+    });
+
+  for (const kind of ['included', 'etcd'] as const)
+    serial(`${kind}: ${program} starts while its first host is down, and survives a restore`, async (t) => {
+      const edit = (settings: string): string => settings.replace('hosts: [', '$&"127.0.0.1:2379", ');
+      const { run, folder, curl } = await startPatroni(t, { kind, program, grant: '', edit });
+      await run(`snapshot save ${folder}/backup.db`);
+      await run(`snapshot restore ${folder}/backup.db --yes`);
+      await prints(`${curl}/config -X PATCH -d '{"ttl": 31}'`, /^200$/);
+      t.regex(await run('kv get --as root /service/db/config'), /"ttl":31/);
+      await prints(`${curl}/primary`, /^200$/);
+    });
 }
 
 // CoreDNS 1.8.4 has etcd's client 3.5.0, which sends an invalid :authority.
-for (const engine of ['included', 'etcd'] as const)
-  judge('coredns', 'dig', 'etcd').serial(`${engine}: CoreDNS answers from the store`, async (t) => {
-    const { folder, root, settings } = await withPreset(t, engine, 'coredns');
+for (const [kind, grant, path] of [
+  ['included', '', '/skydns'],
+  ['etcd', '', '/skydns'],
+  ['included', '--read /dns/', '/dns'],
+  ['adopted', '--read /dns/', '/dns'],
+] as const)
+  onServersWith('coredns', 'dig').serial(`${kind}: CoreDNS answers from ${path}`, async (t) => {
+    const { folder, run, kit } = await withKit(t, kind, 'coredns', grant);
     const port = await freePort();
-    await root.put('/skydns/test/x/www/1', '{"host":"192.0.2.7"}');
-    await root.put('/skydns/test/x/one', '{"host":"192.0.2.8"}');
+    await run(`kv put --as root ${path}/test/x/www/1 {"host":"192.0.2.7"}`);
+    await run(`kv put --as root ${path}/test/x/one {"host":"192.0.2.8"}`);
     writeFileSync(
       join(folder, 'Corefile'),
-      `x.test:${port} {\nbind 127.0.0.1\nerrors\n${settings('coredns-etcd.conf')}}\n`,
+      `x.test:${port} {\nbind 127.0.0.1\nerrors\n${kit.read('coredns-etcd.conf')}}\n`,
     );
-    startProgram(t, ['coredns', '-conf', join(folder, 'Corefile')]);
+    startProgram(t, [...kit.wrapper, 'coredns', '-conf', join(folder, 'Corefile')]);
     const dig = `dig @127.0.0.1 -p ${port} +time=2`;
     await prints(`${dig} +short www.x.test`, /^192\.0\.2\.7$/m);
     await prints(`${dig} +short one.x.test`, /^192\.0\.2\.8$/m);
@@ -164,3 +169,26 @@ for (const engine of ['included', 'etcd'] as const)
     const { stdout } = await shell(`for n in $(seq 300); do ${dig} +short one.x.test; done`);
     t.is(stdout, '192.0.2.8\n'.repeat(300));
   });
+
+onServersWith('kubeadm', 'kube-apiserver', 'curl').serial(
+  'included: kube-apiserver starts from the settings for its own prefix',
+  async (t) => {
+    const { folder, run, kit, nothingDenied } = await withKit(t, 'included', 'kubernetes', '--readwrite /k8s/');
+    const { etcd, apiServer } = parse(kit.read('kubeadm-etcd.yaml'));
+    const { endpoints, caFile: ca, certFile: cert, keyFile: key } = etcd.external;
+    const store = { endpoints: endpoints.map((url: string) => new URL(url).host), ca, cert, key };
+    const flags = apiServer.extraArgs.map(({ name, value }: Record<string, string>) => `--${name}=${value}`);
+    const { url, token, caFile, stop } = await startApiServer(folder, store, flags, kit.wrapper);
+    t.teardown(stop);
+    await prints(`curl -s --cacert ${caFile} -H 'Authorization: Bearer ${token}' ${url}/readyz`, /^ok$/);
+    t.regex(await run('kv get --as root /k8s/namespaces/kube-system'), /Namespace/);
+    await nothingDenied();
+    const init =
+      'apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nlocalAPIEndpoint: {advertiseAddress: 192.0.2.1}';
+    writeFileSync(
+      join(folder, 'kubeadm.yaml'),
+      `${init}\n---\n${kit.read('kubeadm-etcd.yaml')}kubernetesVersion: v1.34.0\n`,
+    );
+    await execute('kubeadm', ['config', 'validate', '--config', join(folder, 'kubeadm.yaml')]);
+  },
+);

@@ -16,6 +16,7 @@ import { type ApplicationUser, applications, applicationUsersOf } from '../plan/
 import { gatewayProfile } from '../plan/gateway-certificate.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { userValidity } from '../plan/validity.js';
+import { prefixSetting } from './application-prefix.js';
 import { withKitPassword } from './kinds/settings.js';
 import type { Artifact } from './kinds.js';
 
@@ -42,30 +43,35 @@ export function applicationFiles(user: KitOwner): Readonly<Record<'settings' | '
 export const installFolder = (plan: Plan, { application }: KitOwner): string =>
   application === 'kubernetes' ? controlPlaneFolder(plan) : `/etc/${application}/etcd`;
 
+const renderers: Readonly<Record<ApplicationUser['application'], typeof patroniSettings>> = {
+  kubernetes: ({ endpoints, ca, certificate, key, prefix }) =>
+    kubeadmConfiguration({
+      apiVersion: kubeadmVersions[0],
+      endpoints,
+      caFile: ca,
+      certFile: certificate,
+      keyFile: key,
+      prefix,
+    }),
+  patroni: patroniSettings,
+  coredns: corednsSettings,
+  traefik: traefikSettings,
+};
+
+const signsInWithPassword = ({ application, needsPassword }: ApplicationUser): boolean =>
+  applications[application].usesGateway === true || needsPassword === true;
+
 /** Without the password. */
-export function applicationSettings(plan: Plan, user: KitOwner, folder = installFolder(plan, user)): string {
+export function applicationSettings(plan: Plan, user: ApplicationUser, folder = installFolder(plan, user)): string {
   const files = applicationFiles(user);
-  const ca = join(folder, basename(files.ca));
-  const certificate = join(folder, basename(files.certificate));
-  const key = join(folder, basename(files.key));
-  const endpoints = plan.members.map(clientUrl);
-  const connection = { endpoints, ca, certificate, key };
-  switch (user.application) {
-    case 'kubernetes':
-      return kubeadmConfiguration({
-        apiVersion: kubeadmVersions[0],
-        endpoints,
-        caFile: ca,
-        certFile: certificate,
-        keyFile: key,
-      });
-    case 'patroni':
-      return patroniSettings(connection, user.name);
-    case 'coredns':
-      return corednsSettings(connection);
-    case 'traefik':
-      return traefikSettings(connection);
-  }
+  return renderers[user.application]({
+    endpoints: plan.members.map(clientUrl),
+    ca: join(folder, basename(files.ca)),
+    certificate: join(folder, basename(files.certificate)),
+    key: join(folder, basename(files.key)),
+    prefix: prefixSetting(plan, user),
+    username: signsInWithPassword(user) ? user.name : undefined,
+  });
 }
 
 export function applicationReadme(plan: Plan, user: KitOwner): string {

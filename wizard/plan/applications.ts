@@ -30,7 +30,7 @@ export const applications: Readonly<Record<ApplicationName, Application>> = {
     file: 'kubeadm-etcd.yaml',
     target: 'kubeadm.yaml',
     account: 'root',
-    note: 'Without kubeadm, give these values to kube-apiserver as --etcd-servers, --etcd-cafile, --etcd-certfile and --etcd-keyfile.',
+    note: 'Without kubeadm, give these values to kube-apiserver as --etcd-servers, --etcd-cafile, --etcd-certfile and --etcd-keyfile, with any extraArgs.',
   },
   patroni: {
     title: 'Patroni',
@@ -39,7 +39,6 @@ export const applications: Readonly<Record<ApplicationName, Application>> = {
     file: 'patroni-etcd.yml',
     target: 'patroni.yml',
     account: 'postgres',
-    note: 'Before 3.3.9, 4.0.8 and 4.1.1, as in Debian 12 and 13, Patroni needs "use_proxies: true", and then starts only while the first host is up.',
   },
   coredns: {
     title: 'CoreDNS',

@@ -30,6 +30,7 @@ import { printRevokedUsers } from '../credentials/reconcile-report.js';
 import { revokeFormerHolders } from '../credentials/revoke.js';
 import { deliverRevocations } from '../deliver-certificates.js';
 import { applyPlanFiles } from '../plan-files.js';
+import { requireUsableApplications } from './application-checks.js';
 import { applicationProbe } from './application-probe.js';
 import { withProposedRole } from './own-role.js';
 import { loginFieldsFor } from './password-login.js';
@@ -72,6 +73,7 @@ export async function addUsers(
     const edit: PlanEdit = (text, plan) => addUsersEdit(users)(withProposedRole(text, plan, newRole), plan);
     await checkGatewayUsers({ ...session, plan: before }, names);
     if (users.some(isGatewayUser)) await checkNamelessCertificate({ ...session, plan: before });
+    requireUsableApplications(await previewPlanEdit(dir, edit, invalidUserError), names);
     const planned = new Set(usersOf(before).map(({ name }) => name));
     await revokeAccessOfReusedNames(session, edit, users, 'portal', now);
     for (const { name } of users) if (planned.has(name)) await refuseRevokedKit(dir, name);

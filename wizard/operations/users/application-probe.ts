@@ -1,50 +1,149 @@
-// Tries a kit in the way that its application uses it.
+// Makes an application's first requests, with the prefix and the credentials in its settings file.
 
-import { join } from 'node:path';
-import { withTimeout } from '#cluster';
+import { basename, join } from 'node:path';
+import { hasCode, keyFromLatin1, withTimeout } from '#cluster';
 import { readText } from '#pki';
 import { applicationFiles } from '../../artifacts/application-kit.js';
-import { fetchPage } from '../../client/pages.js';
-import { kitFiles } from '../../dir/layout.js';
-import { readPassword } from '../../dir/passwords.js';
-import { type ApplicationUser, isGatewayUser } from '../../plan/applications.js';
+import { allowsPrefix, keyLayouts } from '../../artifacts/application-prefix.js';
+import { fetchPage, type TlsCredentials } from '../../client/pages.js';
+import { type EffectivePermissions, readRolePermissions } from '../../client/permissions.js';
+import { kitFolder } from '../../dir/layout.js';
+import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.js';
+import { prefixEnd } from '../../plan/permissions.js';
 import { clientUrl, type User } from '../../plan/plan.js';
-import type { Probe, ProbedMember } from '../../probes/members.js';
-import { kitProbe } from '../../probes/users.js';
+import { isDenial, type Probe, type ProbedMember, probeTimeoutMs, withNewConnection } from '../../probes/members.js';
+import { kitProbe, readRolesAt } from '../../probes/users.js';
 import { confirmed, type Outcome, refuted, unverified } from '../../probes/verification.js';
+import { type ApplicationSettings, parseApplicationSettings } from './application-settings.js';
 
-const timeoutMs = 5_000;
+interface Attempt extends Pick<ApplicationSettings, 'username' | 'password'> {
+  readonly user: ApplicationUser;
+  readonly tls: Required<TlsCredentials>;
+  /** The keys that the application requests. */
+  readonly prefix: string;
+  /** The user's permissions at this member. */
+  readonly held: EffectivePermissions;
+}
 
-async function signInAtGateway(dir: string, user: ApplicationUser, { member, call }: ProbedMember): Promise<Outcome> {
-  const { name } = user;
-  const files = applicationFiles(user);
-  const read = (path: string): Promise<string> => readText(join(dir, path));
-  const tls = { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
-  const login = JSON.stringify({ name, password: await readPassword(join(dir, kitFiles(name).password)) });
-  const url = `${clientUrl(member)}/v3/auth/authenticate`;
-  const page = await withTimeout(timeoutMs, call.signal, (late) => fetchPage(url, tls, late, login)).catch(
-    (error: Error) => error,
+const wrongSettings = ({ name, application }: ApplicationUser, what: string): Outcome =>
+  refuted(`${applications[application].file} of ${name} ${what}`, [
+    { text: 'to update the settings and permissions from the plan', command: ['apply'] },
+  ]);
+
+/** A write could disturb a running application, so its permission is compared instead. */
+function checkPermission({ user, held, prefix }: Attempt): Outcome {
+  const { access } = keyLayouts[user.application];
+  return allowsPrefix(held, access, prefix) ? confirmed : wrongSettings(user, `needs ${access} access to ${prefix}`);
+}
+
+function tryOverGrpc(attempt: Attempt, { member, call }: ProbedMember): Promise<Outcome> {
+  const { user, tls, username, password, prefix } = attempt;
+  const key = Buffer.from(prefix);
+  return withNewConnection(member, tls, async (client) => {
+    try {
+      if (username !== undefined) {
+        await client.auth.authenticate(username, password, call);
+        client.useLogin({ user: username, password, outranksCertificate: true });
+      }
+      await client.range({ key, end: prefixEnd(key), limit: 1, keysOnly: true, serializable: true }, call);
+    } catch (error) {
+      if (isDenial(error)) return wrongSettings(user, `fails to read ${prefix} (${error.message})`);
+      if (!hasCode(error, 'auth-not-enabled')) throw error;
+    }
+    return checkPermission(attempt);
+  });
+}
+
+/** `status` is absent if there was no response; `body` then has the reason. */
+interface GatewayResponse {
+  readonly status?: number;
+  readonly body: string;
+}
+
+/** Like Patroni, it sends no `Accept` header, on which etcd's authentication depends. */
+async function post(
+  at: ProbedMember,
+  tls: TlsCredentials,
+  path: string,
+  request: object,
+  token?: string,
+): Promise<GatewayResponse> {
+  const url = `${clientUrl(at.member)}/v3/${path}`;
+  const headers = { 'content-type': 'application/json', ...(token !== undefined && { authorization: token }) };
+  const body = JSON.stringify(request);
+  const { signal } = at.call;
+  return withTimeout(probeTimeoutMs, signal, (late) => fetchPage(url, tls, late, body, headers)).catch(
+    (error: Error) => {
+      signal.throwIfAborted();
+      return { body: error.message };
+    },
   );
-  call.signal.throwIfAborted();
-  if (page instanceof Error) return unverified(`the HTTP gateway does not respond: ${page.message}`);
-  if (page.status === 200 || page.body.includes('authentication is not enabled')) return confirmed;
-  if (page.status >= 500) return unverified(`the HTTP gateway responds with status ${page.status}`);
-  if (page.status === 404)
-    return refuted(
-      `${name} needs the HTTP gateway, which is disabled`,
-      'set enable-grpc-gateway to true for the members',
-    );
-  return refuted(`the HTTP gateway rejects the kit of ${name} with status ${page.status}`, [{ command: ['doctor'] }]);
+}
+
+function gatewayFailure(user: ApplicationUser, action: string, { status, body }: GatewayResponse): Outcome {
+  if (status === undefined) return unverified(`the HTTP gateway does not respond: ${body}`);
+  if (status >= 500) return unverified(`the HTTP gateway responds with status ${status}`);
+  if (status !== 404) return wrongSettings(user, `fails to ${action} (HTTP status ${status})`);
+  return refuted(
+    `${user.name} needs the HTTP gateway, which is disabled`,
+    'set enable-grpc-gateway to true for the members',
+  );
+}
+
+async function tryAtGateway(attempt: Attempt, at: ProbedMember): Promise<Outcome> {
+  const { user, tls, username, password, prefix, held } = attempt;
+  const login = await post(at, tls, 'auth/authenticate', { name: username, password });
+  if (login.status !== 200 && !login.body.includes('authentication is not enabled'))
+    return gatewayFailure(user, 'sign in', login);
+  if (held.write.length === 0)
+    return unverified('it signs in, and suits HTTP clients that only read, but Patroni also has to write');
+
+  const [, token] = /"token":\s*"([^"]+)"/.exec(login.body) ?? [];
+  const key = Buffer.from(prefix);
+  const range = { key: key.toString('base64'), range_end: Buffer.from(prefixEnd(key)).toString('base64') };
+  const read = await post(at, tls, 'kv/range', { ...range, limit: 1, keys_only: true, serializable: true }, token);
+  if (read.status !== 200) return gatewayFailure(user, `read ${prefix}`, read);
+  const permission = checkPermission(attempt);
+  if (permission !== confirmed) return permission;
+
+  const members = await post(at, tls, 'cluster/member/list', {});
+  if (members.status === 200) return confirmed;
+  if (!members.body.includes('user name is empty')) return gatewayFailure(user, 'list the members', members);
+  return unverified(
+    'only signed-in clients get the member list, so Patroni before 3.3.9, 4.0.8 and 4.1.1 needs "use_proxies: true"',
+  );
+}
+
+/** A scope or zone is in the application's own configuration, so the one that the user may read is assumed. */
+function requestedPrefix(user: ApplicationUser, { prefix }: ApplicationSettings, held: EffectivePermissions): string {
+  const layout = keyLayouts[user.application];
+  if (prefix !== undefined) return layout.requestedPrefix(prefix);
+  const { access, defaultPrefix, hasScopes } = layout;
+  const starts = [...held.write, ...held.read].map(({ from }) => keyFromLatin1(from).toString());
+  const scope = starts.find((start) => start.startsWith(defaultPrefix) && allowsPrefix(held, access, start));
+  return hasScopes && scope !== undefined ? scope : defaultPrefix;
+}
+
+async function trySettings(dir: string, user: ApplicationUser, at: ProbedMember): Promise<Outcome> {
+  const read = (path: string): Promise<string> => readText(join(dir, kitFolder(user.name), basename(path)));
+  const settings = parseApplicationSettings(user.application, await read(applicationFiles(user).settings));
+  if (settings === undefined) return wrongSettings(user, 'is malformed');
+  const { username, password } = settings;
+  const tls = { ca: await read(settings.ca), cert: await read(settings.cert), key: await read(settings.key) };
+  const roles = (await readRolesAt(at, user.name)) ?? [];
+  const held = await readRolePermissions(at.root, roles, at.call.signal);
+  const attempt = { user, tls, username, password, held, prefix: requestedPrefix(user, settings, held) };
+  return applications[user.application].usesGateway ? tryAtGateway(attempt, at) : tryOverGrpc(attempt, at);
 }
 
 export function applicationProbe(dir: string, user: User): Probe {
-  const overGrpc = kitProbe(dir, user.name);
-  if (!isGatewayUser(user)) return overGrpc;
+  const kit = kitProbe(dir, user.name);
+  if (!hasApplication(user)) return kit;
   return {
-    statement: overGrpc.statement,
+    statement: kit.statement,
     async run(at) {
-      const outcome = await overGrpc.run(at);
-      return outcome === confirmed ? signInAtGateway(dir, user, at) : outcome;
+      const outcome = await kit.run(at);
+      return outcome === confirmed ? trySettings(dir, user, at) : outcome;
     },
   };
 }

@@ -1,0 +1,38 @@
+// The stores on which applications are tested.
+
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { startHandMade } from '../lifecycle/adopted/hand-made.js';
+import { temporaryFolder } from '../support/folders.js';
+import { plannedCluster } from '../support/local-cluster.js';
+import { runHere } from '../support/quorate.js';
+
+/** `adopted`: an etcd that knows its users only by their passwords. */
+export type StoreKind = 'included' | 'etcd' | 'adopted';
+
+export interface ApplicationStore {
+  readonly dir: string;
+  /** Runs a command, and checks its exit code. @returns its output */
+  run(line: string, code?: number): Promise<string>;
+}
+
+export async function startStore(t: ExecutionContext, kind: StoreKind, host = '127.0.0.1'): Promise<ApplicationStore> {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const run = async (line: string, expected = 0): Promise<string> => {
+    const { code, stdout, stderr } = await runHere([...line.split(' '), '--dir', dir]);
+    t.is(code, expected, `${line}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  };
+  if (kind === 'adopted') {
+    const { args, environment } = (await startHandMade(t, { certificates: 'ignored', auth: 'password' })).adoption();
+    const { code, stderr } = await runHere([...args, '--dir', dir], 0, environment);
+    // It reports that clients need no certificate.
+    t.is(code, 2, stderr);
+  } else {
+    const cluster = await plannedCluster(t, { engine: kind, dir });
+    cluster.writePlan((text) => text.replaceAll('127.0.0.1', host));
+    await run('apply');
+    await run('up --detach');
+  }
+  return { dir, run };
+}

@@ -1,0 +1,57 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { applicationFiles } from '../../../../wizard/artifacts/application-kit.js';
+import { applicationProbe } from '../../../../wizard/operations/users/application-probe.js';
+import { applicationUsersOf } from '../../../../wizard/plan/applications.js';
+import { probeMembers } from '../../../../wizard/probes/members.js';
+import { startStore } from '../../../interop/application-stores.js';
+import { judge } from '../../../support/required-tools.js';
+import { readPlan } from '../../decisions/fixtures.js';
+
+const grants = {
+  patroni: '--readwrite /own/',
+  coredns: '--read /own/',
+  traefik: '--read own',
+  kubernetes: '--readwrite /own/',
+} as const;
+
+/** Makes one mistake in the settings of every application. */
+async function expectRefuted(t: ExecutionContext, dir: string, wrong: RegExp, replacement: string): Promise<void> {
+  const plan = readPlan(dir);
+  const target = { plan, dir, signal: new AbortController().signal };
+  for (const user of applicationUsersOf(plan)) {
+    const path = join(dir, applicationFiles(user).settings);
+    const settings = readFileSync(path, 'utf8');
+    writeFileSync(path, settings.replace(wrong, replacement));
+    t.like(
+      await probeMembers(target, [applicationProbe(dir, user)]),
+      [{ outcome: 'refuted' }],
+      `${user.name}: ${wrong}`,
+    );
+    writeFileSync(path, settings);
+  }
+}
+
+const { serial } = judge('etcd', 'etcdctl', 'openssl');
+
+serial("the probe fails with a wrong or missing prefix in an application's settings", async (t) => {
+  const { dir, run } = await startStore(t, 'included');
+  for (const [name, grant] of Object.entries(grants))
+    t.regex(await run(`user add ${name} --for ${name} ${grant}`), /^verified/m);
+  await expectRefuted(t, dir, /\bown\b/, 'other');
+  await expectRefuted(t, dir, /.*\bown\b.*\n/, '');
+  await expectRefuted(t, dir, /.*/s, '[');
+  t.regex(await run('user add shop --for patroni --readwrite /service/shop/'), /^verified/m);
+  t.regex(await run('user add viewer --for patroni --read /own/'), /not verified.*Patroni also has to write/);
+  t.regex(await run('user add edge --for traefik --read edge/', 1), /--read edge;/);
+});
+
+serial("the probe fails with a wrong or missing password in an application's settings", async (t) => {
+  const { dir, run } = await startStore(t, 'adopted');
+  for (const name of ['patroni', 'coredns', 'traefik'] as const)
+    t.regex(await run(`user add ${name} --for ${name} ${grants[name]}`), /^verified/m);
+  await expectRefuted(t, dir, /(password:|credentials \S+) .*/, '$1 wrong');
+  await expectRefuted(t, dir, /.*(username|password|credentials).*\n/g, '');
+  t.regex(await run('user add api --for kubernetes', 1), /can't sign in with a password/);
+});
