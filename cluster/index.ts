@@ -16,6 +16,7 @@ export {
   type RaisedAlarm,
   type SnapshotChunk,
 } from './client/client.js';
+export { findEtcdctlProxy } from './client/endpoint.js';
 export {
   type ConnectionFailure,
   connectionFailureOf,

@@ -51,7 +51,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** Proxy variables: `grpc_proxy` of other gRPC libraries, and the HTTPS ones that etcdctl honours. */
 const variables = ['grpc_proxy', 'HTTPS_PROXY', 'https_proxy'] as const;
 
-/** Loopback and private networks (RFC 1918, 3927, 4193), for which etcdctl does not use a proxy either. */
+/** Loopback and private networks (RFC 1918, 3927, 4193), which this client reaches without a proxy. */
 const near = new BlockList();
 for (const [network, prefix] of [
   ...([
@@ -100,11 +100,34 @@ interface HttpProxy {
 }
 
 /** Undefined without a proxy, or if its variable is not an http URL. */
-export function proxyForEndpoint(endpoint: Endpoint, environment: Environment): HttpProxy | undefined {
+export const proxyForEndpoint = (endpoint: Endpoint, environment: Environment): HttpProxy | undefined =>
+  isWithin(near, endpoint.host) ? undefined : configuredProxy(endpoint, environment);
+
+/** etcdctl 3.5 and later use a proxy for private addresses too. @returns undefined if it connects as this client does */
+export function findEtcdctlProxy(
+  endpoints: readonly string[],
+  environment: Environment,
+): { readonly what: string; readonly hint: string } | undefined {
+  const ofGo = { ...environment, grpc_proxy: undefined, no_grpc_proxy: undefined };
+  const affected = endpoints.flatMap((text) => {
+    const endpoint = parseEndpoint(text, true);
+    const proxy = isWithin(near, endpoint.host) ? configuredProxy(endpoint, ofGo) : undefined;
+    return proxy === undefined ? [] : { host: endpoint.host, proxy };
+  });
+  const proxy = affected[0]?.proxy;
+  if (proxy === undefined) return undefined;
+  const hosts = [...new Set(affected.map(({ host }) => host))].join(',');
+  return {
+    what: `Quorate connects directly, but etcdctl 3.5 and later use the proxy ${proxy.url} (${proxy.variable})`,
+    hint: `if they time out, add ${hosts} to ${environment.NO_PROXY ? 'NO_PROXY' : 'no_proxy'}`,
+  };
+}
+
+const loopback = /^(127(\.\d+){3}|::1|(.*\.)?localhost)$/i;
+
+function configuredProxy(endpoint: Endpoint, environment: Environment): HttpProxy | undefined {
   const variable = variables.find((name) => environment[name]);
-  if (variable === undefined) return undefined;
-  const host = endpoint.host.toLowerCase();
-  if (host === 'localhost' || host.endsWith('.localhost') || isWithin(near, host)) return undefined;
+  if (variable === undefined || loopback.test(endpoint.host)) return undefined;
   const exempt = environment.no_grpc_proxy || environment.NO_PROXY || environment.no_proxy || '';
   if (exempt.split(',').some((part) => isExempt(endpoint, part.trim()))) return undefined;
   const value = environment[variable] ?? '';

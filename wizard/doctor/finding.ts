@@ -238,6 +238,7 @@ const ownReasons = {
   'flag-gone': 'this version of etcd does not start with it',
   'flag-deprecated': 'later versions of etcd reject it as a flag, and ignore it as a variable',
   'suites-tls13': 'this flag does not select TLS 1.3 suites, so none are left for TLS 1.2',
+  'proxy-differs': 'a proxy often refuses private addresses',
   'proxy-named': 'all clients of the proxy have the permissions of the user with that name',
   'suites-key': 'no suite fits this key, so all TLS 1.2 handshakes fail',
   placeholder: 'the file was copied from a template and not filled in',

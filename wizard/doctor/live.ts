@@ -1,6 +1,6 @@
 // Checks a running cluster with requests, with or without a plan.
 
-import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { ClusterError, type EtcdClient, findEtcdctlProxy, withTimeout } from '#cluster';
 import { servesKubernetes } from '../client/client.js';
 import type { TlsCredentials } from '../client/pages.js';
 import type { Session } from '../dir/session.js';
@@ -39,6 +39,11 @@ export type DoctorContext = Pick<Session, 'dir' | 'now' | 'signal'>;
 
 export type OfAccess = (client: EtcdClient, signal: AbortSignal, isAuthEnabled: boolean) => Promise<DoctorFinding[]>;
 
+function proxyFindings({ endpoints }: EtcdClient): DoctorFinding[] {
+  const proxy = findEtcdctlProxy(endpoints, process.env);
+  return proxy === undefined ? [] : [doctorInfoFinding('proxy-differs', 'this shell', proxy.what, proxy.hint)];
+}
+
 export async function examineLive(
   client: EtcdClient,
   tls: TlsCredentials,
@@ -57,6 +62,7 @@ export async function examineLive(
         doctorSkippedFinding(endpoint, 'status, data and metrics', 'the status request failed'),
       ),
       ...statusFindings(seen),
+      ...proxyFindings(client),
       ...(plan === undefined ? separateClusterFindings(seen) : versionFindings(plan, seen)),
     ];
     // Further requests would fail for the same reason.

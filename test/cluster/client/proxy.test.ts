@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import test from 'ava';
 import { EtcdClient } from '#cluster';
-import { parseEndpoint, proxyForEndpoint } from '../../../cluster/client/endpoint.js';
+import { findEtcdctlProxy, parseEndpoint, proxyForEndpoint } from '../../../cluster/client/endpoint.js';
 
 const proxy = 'http://ann:secret@proxy.example:3128';
 
@@ -51,6 +51,17 @@ test.serial('a proxy that does not respond is reported, with a way to bypass it'
     message: `http://db1.invalid:2379: by the proxy http://127.0.0.1:${port} (https_proxy): no connection`,
   });
   t.like(error, { hint: 'to reach it directly: export no_proxy=db1.invalid' });
+});
+
+test('a proxy that only etcdctl would use is named, without its password', (t) => {
+  const endpoints = ['10.0.0.1', '10.0.0.2', '127.0.0.1', 'db1.example'].map((host) => `https://${host}:2379`);
+  const found = findEtcdctlProxy(endpoints, { https_proxy: proxy, no_proxy: '10.0.0.2' });
+  t.regex(
+    `${found?.what}; ${found?.hint}`,
+    /http:\/\/proxy\.example:3128 \(https_proxy\);.* add 10\.0\.0\.1 to no_proxy$/,
+  );
+  for (const environment of [{}, { grpc_proxy: proxy }, { https_proxy: proxy, NO_PROXY: '10.0.0.0/8' }])
+    t.is(findEtcdctlProxy(endpoints, environment), undefined);
 });
 
 test('http_proxy is ignored, as by etcdctl', (t) => {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { EtcdClient } from '#cluster';
+import { type EtcdClient, findEtcdctlProxy } from '#cluster';
 import type { KitCheck } from '../../access/try-kit.js';
 import { readPassword } from '../../dir/passwords.js';
 import type { KitFolder } from '../../operations/users/kit-folder.js';
@@ -14,6 +14,8 @@ const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const
 export async function connectWithKit(context: Context, kit: KitFolder): Promise<EtcdClient> {
   const { name, folder, endpoints, ca, certificate, key } = kit;
   const { client } = await openStore(context, { endpoints, cacert: ca, cert: certificate, key });
+  const proxy = findEtcdctlProxy(endpoints, process.env);
+  if (proxy !== undefined) context.terminal.warn(`${proxy.what}; ${proxy.hint}`);
   const password = await readPassword(join(folder, `${name}.password`));
   if (password !== undefined) client.useLogin({ user: name, password, outranksCertificate: false });
   return client;
