@@ -1,5 +1,5 @@
 # Moves this client kit from the folder $from to $to, sets up its renewal, and loads and tests it. It can be repeated.
-# The line on the portal's page sets those two variables. The portal puts name, cluster, example and releases in front of this.
+# The portal's page sets those two variables. The portal puts name, cluster, example and releases in front of this.
 $ErrorActionPreference = 'Stop'
 
 # The key is last, so a kit with the same key keeps its files, which a renewal may have updated.
@@ -37,7 +37,7 @@ function Test-Kit {
   if ($env:ETCDCTL_ENDPOINTS.Split(',') | Where-Object { Test-Endpoint $_ }) {
     $problem = "$($output[-1] -replace '^Error: *'); ask the administrator to check the cluster and your access"
   }
-  Write-Warning "the kit is saved, but it could not connect to ${cluster}: $problem, and run the line again"
+  Write-Warning "the kit is saved, but it could not connect to ${cluster}: $problem, and run: Get-Content $to\.setup.ps1 -Raw -Encoding UTF8 | Invoke-Expression"
 }
 
 if (Test-Path "$from\$name.key") { Move-Kit }
@@ -47,5 +47,5 @@ Get-Content "$name.ps1" -Raw | Invoke-Expression
 # Windows PowerShell would stop at a program's first line on stderr.
 $ErrorActionPreference = 'Continue'
 powershell -NoProfile -ExecutionPolicy Bypass -File renew-kit.ps1 -Daily
-if (-not $?) { Write-Warning 'automatic renewal does not work yet, so the kit expires within days' }
+if (-not $?) { Write-Warning 'automatic renewal does not work yet, so the kit expires within days; README.md says how to enable it' }
 Test-Kit

@@ -45,12 +45,12 @@ move_kit() {
   rm -rf "$source" "$source.zip"
 }
 
-# With absolute paths, every shell can source the settings from any folder.
+# With absolute paths, every shell can source the settings from any folder, without the lines that locate the kit.
 write_paths() {
   replacement=$(printf %s "$here" | sed 's/[\\&|]/\\&/g')
   # The copy has the mode that the user gave the file.
   cp -p "./$name.env" .new
-  sed -e "s|^\(export ETCDCTL_CACERT=\).*|\1$replacement/ca.crt|" \
+  sed -e '/QUORATE_KIT=/d' -e "s|^\(export ETCDCTL_CACERT=\).*|\1$replacement/ca.crt|" \
     -e "s|^\(export ETCDCTL_CERT=\).*|\1$replacement/$name.crt|" \
     -e "s|^\(export ETCDCTL_KEY=\).*|\1$replacement/$name.key|" "./$name.env" >.new
   mv -f .new "./$name.env"
@@ -68,7 +68,7 @@ wants_renewal() {
 
 set_up_renewal() {
   if wants_renewal; then
-    sh renew.sh --daily </dev/null || warn "automatic renewal does not work yet, so the kit expires within days"
+    sh renew.sh --daily </dev/null || warn "automatic renewal does not work yet, so the kit expires within days; to retry: sh $here/renew.sh --daily"
   else
     echo "to renew it automatically, without which it expires within days: sh $here/renew.sh --daily"
   fi
@@ -100,10 +100,12 @@ test_kit() {
     return
   fi
   endpoints=$(sed -n "s/^export ETCDCTL_ENDPOINTS='\(.*\)'/\1/p" "./$name.env")
-  if are_unreachable "$endpoints"; then problem="this machine does not reach $endpoints; check your VPN or firewall"
+  if [ -n "${HTTPS_PROXY:-${https_proxy:-}}" ] && (unset HTTPS_PROXY https_proxy; sh -c ". ./load.sh && $example") >/dev/null 2>&1 </dev/null; then
+    problem="etcdctl connects only without your https_proxy; add the hosts of $endpoints to no_proxy"
+  elif are_unreachable "$endpoints"; then problem="this machine does not reach $endpoints; check your VPN or firewall"
   else problem="$(printf '%s\n' "$log" | sed -n 's/^Error: *//; $p'); ask the administrator to check the cluster and your access"
   fi
-  warn "the kit is saved, but it could not connect to $cluster: $problem, and run the line again"
+  warn "the kit is saved, but it could not connect to $cluster: $problem, and run: sh $here/.setup.sh"
 }
 
 source=$(cd "$(dirname "$0")" && pwd -P)

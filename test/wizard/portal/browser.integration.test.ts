@@ -22,7 +22,6 @@ async function enter(window: BrowserContext, { link, code }: Invitation, opened?
   const page = opened ?? (await window.newPage());
   await page.bringToFront();
   await page.goto(link);
-  // It has the focus already, but not in a window behind others.
   await page.locator('#code').focus();
   await page.keyboard.type(code.toLowerCase().replace('-', ' '));
   await page.keyboard.press('Enter');
@@ -50,13 +49,14 @@ for (const engine of enginesOr('etcd')) {
       t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
       t.regex((await page.textContent('[data-by]')) ?? '', /^\S+ has invited you/);
       const lines = await download(page, portal);
-      t.notRegex(lines, /\n/);
+      t.notRegex(lines, /sh -c|[;$]/);
       const folder = pageKitFolder(portal, lines);
       await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
       const { stdout, stderr } = await runPageLines(portal, lines);
       t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
       t.true(await writes({ name: 'ann', folder }));
       t.deepEqual(keyTypesIn(folder), ['secp384r1']);
+      t.regex(fileOf({ name: 'ann', folder }, 'ann.env'), /^#.*\n(export ETCDCTL_.*\n){4}/);
       const elsewhere = await shell(`bash -c '. ${folder}/ann.env && test -f "$ETCDCTL_CERT"'`);
       t.false(elsewhere.failed, elsewhere.stderr);
       await done(t, portal.cluster, 'user', 'kit', folder);
@@ -149,13 +149,29 @@ judge('chromium', 'pwsh', 'etcdctl').serial(
   },
 );
 
+judge('chromium').test("an invitation's page leads with what works on the device", async (t) => {
+  const { link, terminal } = await (await sharedPortal(t)).invite('lee');
+  for (const [system, first] of [
+    ['X11; Linux x86_64', terminal],
+    ['Macintosh; Intel Mac OS X 10_15_7', terminal],
+    ['Windows NT 10.0; Win64; x64', 'The code that you were given'],
+    ['Linux; Android 10; K', 'Open this link on your computer'],
+    ['iPhone; CPU iPhone OS 18_0 like Mac OS X', 'Open this link on your computer'],
+  ] as const) {
+    const page = await (await browserWindow(t, { userAgent: `Mozilla/5.0 (${system})` })).newPage();
+    await page.goto(link);
+    t.true((await page.locator('.card:visible').first().textContent())?.includes(first), system);
+    t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), system);
+  }
+});
+
 judge('chromium', 'etcdctl').test('the page reports a wrong code, and rejects a used invitation', async (t) => {
   const portal = await sharedPortal(t);
   const invitation = await portal.invite('ann');
   const window = await browserWindow(t);
   const page = await window.newPage();
   await page.goto(invitation.link);
-  await page.keyboard.type('WRNG-CODE');
+  await page.fill('#code', 'WRNG-CODE');
   await page.keyboard.press('Enter');
   const alert = page.locator('#enter').getByRole('alert');
   await alert.getByText('is not valid, or was used').waitFor();

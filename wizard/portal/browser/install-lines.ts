@@ -15,29 +15,20 @@ export const loadLines = ({ name, folder }: Download): Lines => ({
   powershell: `cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`,
 });
 
-/** Names the download in a setup script, so that its line does not take an earlier kit for it. */
-export const markSetupScript = (script: string, { archive }: Download): string => `${script}# From ${archive}.zip\n`;
+/** Invoke-Expression passes no arguments. The block keeps the script's variables out of the user's session. */
+export const withSetupFolders = (script: string, { archive, folder }: Download): string =>
+  `& {\n$from = '.\\${archive}'\n$to = '~\\${folder}'\n${script}}\n`;
 
-const missing = 'is missing: unpack the download there, or correct that path';
-
-/** Each runs the setup script from the zip file, from the folder that a browser has unpacked, or from the installed kit. */
+/** The last line also works if the browser has unpacked the download, and the one before it therefore fails. */
 export function installLines(download: Download): Lines {
   const { folder, archive } = download;
-  const sh = [
-    'test -f "$1.zip" && unzip -oq "$1.zip" -d "$(dirname "$1")"',
-    'for kit do grep -qs "$(basename "$1")" "$kit/.setup.sh" && exec sh "$kit/.setup.sh" "$2"; done',
-    `echo "$1 ${missing}"`,
-    'false',
-  ];
-  const powershell = [
-    `$from = '~\\Downloads\\${archive}'`,
-    `$to = '~\\${folder}'`,
-    'if (Test-Path "$from.zip") { Expand-Archive "$from.zip" (Split-Path $from) -Force }',
-    '$setup = @(Get-Content "$from\\.setup.ps1", "$to\\.setup.ps1" -Raw -Encoding UTF8 -ErrorAction Ignore) -match (Split-Path -Leaf $from)',
-    `if ($setup) { Invoke-Expression $setup[0] } else { Write-Warning "$from ${missing}" }`,
-  ];
+  const setup = `sh ${archive}/.setup.sh ~/${folder} && ${loadLines(download).sh}`;
   return {
-    sh: `sh -c '${sh.join('; ')}' sh ~/Downloads/${archive} ~/${folder} && ${loadLines(download).sh}`,
-    powershell: `& { ${powershell.join('; ')} }`,
+    sh: ['cd ~/Downloads', `unzip -oq ${archive}.zip`, setup].join('\n'),
+    powershell: [
+      'cd ~\\Downloads',
+      `Expand-Archive ${archive}.zip . -Force`,
+      `Get-Content ${archive}\\.setup.ps1 -Raw -Encoding UTF8 | Invoke-Expression`,
+    ].join('\n'),
   };
 }

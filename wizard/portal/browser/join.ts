@@ -1,6 +1,6 @@
 // The script of the pages for an invitation, a sign-in and an access request.
 
-import { createKeys, deviceName, type KeyPair, type Kit, presentKit } from './kit.js';
+import { createKeys, deviceKind, deviceName, type KeyPair, type Kit, presentKit } from './kit.js';
 import { PortalRejectionError, post, requireElement, setElementText, setListItems, showError } from './page.js';
 
 interface Offer {
@@ -45,6 +45,17 @@ function show(id: string): void {
   for (const part of document.querySelectorAll<HTMLElement>('main > form, section')) part.hidden = part.id !== id;
   document.querySelector<HTMLElement>(`#${id} h2`)?.focus();
   placeErrorsIn(requireElement(`#${id}`));
+}
+
+/** Leads with what works on this device. The invitation's command needs a Unix shell. */
+function adaptToDevice(): void {
+  const kind = deviceKind();
+  requireElement('#phone').hidden = kind !== 'phone';
+  const command = document.querySelector<HTMLElement>('#command');
+  if (command === null || kind === 'unix') return;
+  command.hidden = true;
+  requireElement('#enter h2').hidden = true;
+  if (kind === 'windows') requireElement('#code').focus();
 }
 
 /** Errors appear between the fields of a form or section and its button. */
@@ -155,6 +166,8 @@ if (roleChoice !== null) {
   roleChoice.addEventListener('change', describe);
   describe();
 }
+
+adaptToDevice();
 
 const earlier = stored('localStorage') as Progress | null;
 const finished = stored('sessionStorage') as { readonly kit: Kit; readonly keys: KeyPair } | null;

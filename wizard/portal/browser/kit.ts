@@ -2,7 +2,7 @@
 
 import { strToU8, zipSync } from 'fflate';
 import { addKitLookup } from '../../artifacts/kit-location.js';
-import { installLines, loadLines, markSetupScript } from './install-lines.js';
+import { installLines, loadLines, withSetupFolders } from './install-lines.js';
 import { requireElement, setElementText, setListItems } from './page.js';
 
 /** In PEM. */
@@ -42,6 +42,14 @@ export function deviceName(): string {
   return system === undefined ? browser : `${browser} on ${system}`;
 }
 
+export function deviceKind(): 'phone' | 'windows' | 'unix' {
+  const { userAgent, maxTouchPoints } = navigator;
+  // Safari on an iPad identifies itself as a Mac.
+  const isTablet = userAgent.includes('Macintosh') && maxTouchPoints > 1;
+  if (isTablet || /Android|iPhone|iPad|Mobile/.test(userAgent)) return 'phone';
+  return userAgent.includes('Windows') ? 'windows' : 'unix';
+}
+
 /** Offers the kit as a file, and shows the commands that install it. */
 export function presentKit(
   { name, files, setupFiles = {}, access = [] }: Kit,
@@ -59,7 +67,7 @@ export function presentKit(
   const download = { name, folder, archive };
   const setup = Object.entries(setupFiles).map(([file, text]) => [
     file,
-    file.startsWith('.setup.') ? markSetupScript(text, download) : text,
+    file === '.setup.ps1' ? withSetupFolders(text, download) : text,
   ]);
   // The scripts are last, so that they are missing from a partly unpacked folder.
   const all = Object.entries<string>({
@@ -80,6 +88,6 @@ export function presentKit(
   for (const [shell, lines] of Object.entries(installLines(download))) setElementText(`[data-lines=${shell}]`, lines);
   for (const [shell, line] of Object.entries(loadLines(download))) setElementText(`[data-load=${shell}]`, line);
   setListItems('[data-granted]', access);
-  requireElement<HTMLDetailsElement>(navigator.userAgent.includes('Windows') ? '#powershell' : '#sh').open = true;
+  requireElement<HTMLDetailsElement>(deviceKind() === 'windows' ? '#powershell' : '#sh').open = true;
   return link;
 }

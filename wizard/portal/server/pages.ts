@@ -59,10 +59,10 @@ const installSection = ({
 <h2 tabindex="-1">You have access</h2>
 <ul data-granted></ul>
 <p>Your kit <a data-file></a> was downloaded. Anyone who has it can sign in as you.</p>
-<p>Paste this line into a terminal. It moves the kit to your home folder, sets up automatic renewal, and tests it with <code>etcdctl</code>. You can repeat it.</p>
-<p class="quiet">If the file is not in your Downloads folder, change that path in the line.</p>
+<p>Paste these lines into a terminal. They move the kit to your home folder, set up automatic renewal, and test it with <code>etcdctl</code>.</p>
+<p class="quiet">If the download is in another folder, change the first line. If your browser has unpacked it already, skip the second.</p>
 <details id="sh"><summary>Linux and macOS</summary>
-<p class="quiet">It needs unzip, curl and openssl.</p>
+<p class="quiet">They need unzip, curl and openssl.</p>
 <pre data-lines="sh"></pre>
 <button type="button" class="small" data-copy="sh">Copy</button>
 <p class="quiet">In each new terminal:</p>
@@ -93,18 +93,22 @@ ${installSection(files)}
 <p id="problem" role="alert"></p>
 <noscript><p>This page needs JavaScript to create your key.</p></noscript>`;
 
-const terminalWays = (
-  { contact }: PortalFiles,
-  id: string,
-): Markup => html`<details><summary>Use a terminal instead</summary>
-<p>With curl, openssl and tar:</p>
-<pre>${joinCommandLine(contact, id)}</pre>
-<p>With Quorate:</p>
-<pre>quorate join '${portalLink(contact, `/join/${id}`)}'</pre></details>`;
+const phoneNotice = html`<aside id="phone" class="card notice" hidden>
+<h2>Open this link on your computer</h2>
+<p>Only the device on which you continue gets a key, and you need a terminal to use it.</p>
+</aside>`;
 
 /** Anyone may open the page, so names are shown only after the code. */
-const invitationSentence = ({ settings }: PortalFiles): Markup =>
-  html`<p>An administrator invites you to use the etcd cluster <strong>${settings.cluster}</strong>. After the code, you see who it is and what you may do, before anything is created.</p>`;
+const commandSection = ({ contact }: PortalFiles, id: string): Markup => html`<section id="command" class="card">
+<h2>Paste this line into a terminal</h2>
+<p>It accepts your invitation: it asks for your code, installs your client kit, and tests the connection.</p>
+<pre data-lines="join">${joinCommandLine(contact, id)}</pre>
+<button type="button" data-copy="join">Copy</button>
+<p class="quiet">It needs curl, openssl and tar. If you have Quorate, you can run <code>quorate join</code> with this page's address instead.</p>
+</section>`;
+
+const downloadIntroduction = ({ settings }: PortalFiles): Markup => html`<h2>Or download the kit</h2>
+<p>You are invited to the etcd cluster <strong>${settings.cluster}</strong>. After the code, you see by whom and with which permissions, before anything is created.</p>`;
 
 /** For a user who has signed in. */
 function roleRequestForm(files: PortalFiles): Markup | '' {
@@ -135,12 +139,13 @@ ${contactLine(files)}
 export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & Partial<AdmissionCode>): string =>
   userPage(
     files,
-    html`<form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
-${entry.code === undefined ? invitationSentence(files) : ''}
+    html`${phoneNotice}
+${entry.code === undefined ? commandSection(files, entry.id) : ''}
+<form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
+${entry.code === undefined ? downloadIntroduction(files) : ''}
 <label for="code">The code that you were given with this link</label>
-<input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false" autofocus>
+<input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false">
 <p class="actions"><button>Continue</button></p>
-${entry.code === undefined ? terminalWays(files, entry.id) : ''}
 ${files.contact.pin === undefined || entry.code !== undefined ? '' : html`<p class="quiet">To be sure that this is the right portal, compare the SHA-256 fingerprint of its certificate, which your browser shows beside the address, with the one in your invitation.</p>`}
 </form>
 <section id="offer" class="card" hidden>
@@ -175,7 +180,8 @@ export async function requestPage(context: PortalContext): Promise<string> {
   };
   return userPage(
     files,
-    html`<form id="request" class="card" method="post">
+    html`${phoneNotice}
+<form id="request" class="card" method="post">
 <h2>Request access</h2>
 <p class="quiet">If you are a user already, ${files.settings.signIn === undefined ? '' : html`<a href="${basePathOf(files.contact)}/sign-in">sign in</a> to request another role, or `}run <code>quorate user request KIT-FOLDER --role ROLE --reason TEXT</code></p>
 <label for="name">User name</label>

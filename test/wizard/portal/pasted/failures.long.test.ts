@@ -104,17 +104,18 @@ for (const [shell, dialect] of [
   ['zsh', 'sh'],
   ['pwsh', 'powershell'],
 ] as const)
-  serial(`${shell}: the page's line takes an unpacked or moved download, and names what is missing`, async (t) => {
+  serial(`${shell}: the page's lines take an unpacked or moved download, and name what is missing`, async (t) => {
     const { first, second } = await pageOf(t);
     const session = { home: openFolder(t), path: await pathOf(t), shell };
     const inHome = (line: string) => paste(line, { ...session, shell: 'dash' });
     cpSync(first.downloads, join(session.home, 'Downloads'), { recursive: true });
     // As Safari does.
     await inHome('cd Downloads && unzip -q *.zip && rm *.zip');
-    t.regex(await paste(first.install[dialect], session), /renews this kit.*connected to demo as eve/s);
+    const withoutUnpacking = first.install[dialect].replace(/\n.*/, '');
+    t.regex(await paste(withoutUnpacking, session), /renews this kit.*connected to demo as eve/s);
 
     cpSync(second.downloads, join(session.home, 'Desktop'), { recursive: true });
-    t.regex(await paste(second.install[dialect], session), /^.*Downloads.* is missing: unpack the download there.*\n$/);
+    t.regex(await paste(second.install[dialect], session), /demo-eve-\S+\.zip/);
     const line = second.install[dialect].replace('Downloads', 'Desktop');
     const withoutCurl = await paste(line, { ...session, path: pathWith(t, { curl: undefined }) });
     t.regex(withoutCurl, /copies of the earlier kit.*lacks curl.*renewal does not work yet.*connected to demo/s);
@@ -125,7 +126,9 @@ for (const [shell, dialect] of [
     await inHome(
       `cd demo-* && echo | tee renew.sh renew-kit.ps1 && sed -i 's/127.0.0.1:[0-9]*/${closed}/' eve.env eve.ps1`,
     );
-    const blocked = await paste(line, session);
+    cpSync(second.downloads, join(session.home, 'Desktop'), { recursive: true });
+    const [, retry = ''] = /and run: (.*)/.exec(await paste(line, session)) ?? [];
+    const blocked = await paste(retry, session);
     t.regex(blocked, new RegExp(`does not reach https://${closed}; check your VPN or firewall`));
     t.notRegex(blocked, /"level"|connected to/);
   });

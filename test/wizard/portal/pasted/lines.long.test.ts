@@ -72,6 +72,8 @@ const worldOf = shared(async (t) => {
 type World = Awaited<ReturnType<typeof worldOf>>;
 
 interface Pasted {
+  /** Provides what each run consumes. */
+  readonly before?: () => void;
   readonly lines: string;
   readonly typed?: readonly string[];
   /** Finds the lines in their output that are pasted next. */
@@ -155,8 +157,11 @@ const rows: Readonly<Record<string, Row>> = {
   "the page's lines": {
     hasPowerShell: true,
     prepare({ page }, home, dialect) {
-      cpSync(page.downloads, join(home, 'Downloads'), { recursive: true });
-      return { lines: page.install[dialect], next: () => `${page.load[dialect]}\n${read}` };
+      return {
+        before: () => cpSync(page.downloads, join(home, 'Downloads'), { recursive: true }),
+        lines: page.install[dialect],
+        next: () => `${page.load[dialect]}\n${read}`,
+      };
     },
     prints: isSetUp,
     withoutEtcdctl: isSetUpUntested,
@@ -182,8 +187,9 @@ const rows: Readonly<Record<string, Row>> = {
 const namesEtcdctl = /etcdctl.*(not found|not recognized|No such file)|(not found|Unknown command): etcdctl/;
 const anyFailure = /error:|not found|unknown command|not recognized|unrecognized|does not (exist|work)/i;
 
-async function pasteTwice({ lines, typed, next }: Pasted, session: Session): Promise<string[]> {
+async function pasteTwice({ before, lines, typed, next }: Pasted, session: Session): Promise<string[]> {
   const pasteOnce = async (): Promise<string> => {
+    before?.();
     const output = await paste(lines, { ...session, typed });
     return next === undefined ? output : output + (await paste(next(output), session));
   };
