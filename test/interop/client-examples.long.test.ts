@@ -1,0 +1,33 @@
+// Runs the programs in docs/how-to/applications.md as they are printed.
+
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { defaultKeyType } from '#pki';
+import { copyOut } from '../support/kit-copies.js';
+import { codeBlocks } from '../support/markdown.js';
+import { prepared } from '../support/prepared-cluster.js';
+import { execute } from '../support/programs.js';
+import { judge } from '../support/required-tools.js';
+
+const examples = [
+  { title: 'Go', language: 'go', file: 'main.go', command: 'go-with-etcd run' },
+  { title: 'Python', language: 'python', file: 'main.py', command: '/usr/bin/python3' },
+  { title: 'Node.js', language: 'js', file: 'main.mjs', command: process.execPath },
+] as const;
+
+for (const engine of ['included', 'etcd'] as const)
+  judge('go-with-etcd', 'python3', 'etcd').serial(`${engine}: the manual's programs connect with a kit`, async (t) => {
+    const { cluster, done } = await prepared(t, { engine, keyType: defaultKeyType });
+    await done('up -d');
+    const kit = copyOut(cluster, 'users/app');
+    symlinkSync(resolve('node_modules'), join(kit, 'node_modules'));
+    const page = readFileSync('docs/how-to/applications.md', 'utf8');
+    for (const { title, language, file, command } of examples) {
+      writeFileSync(join(kit, file), codeBlocks(page, language).join(''));
+      const { stdout } = await execute('bash', ['-c', `. ./app.env && ${command} ${file}`], {
+        cwd: kit,
+        timeout: 600_000,
+      });
+      t.is(stdout, `hello from ${title}\n`);
+    }
+  });
