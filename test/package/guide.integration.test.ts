@@ -70,10 +70,7 @@ withTools.serial(
 );
 
 withTools.serial('the commands of the tutorial, and those that generate files, succeed', async (t) => {
-  const screen = await run(
-    t,
-    `${commandsOf('docs/guide/getting-started.md')}rm -r quorate\n${commandsOf('docs/guide/files.md')}`,
-  );
+  const screen = await run(t, `${commandsOf('docs/guide/getting-started.md')}${commandsOf('docs/guide/files.md')}`);
   t.regex(screen, /^OK\r$/m);
   t.regex(screen, /stopped m1, m2, m3.*sh install-NAME\.sh/s);
 });

@@ -50,6 +50,10 @@ export function film(
       .replace(/^warning: this machine's Node\.js \d+ gets no[^\n]*\n/m, '')
       .replace(/,\s+which\s+is\s+not\s+running\s+here$/gm, '')
       .replace(/^note: this machine can't build .*\n/gm, '')
+      .replace(
+        /needs an image from another machine(.*\n.*\n.*Enter: )2/g,
+        (_, rest) => `nothing else to install${rest}1`,
+      )
       .replace(/^checking demo\n/gm, '')
       .trim();
   return {

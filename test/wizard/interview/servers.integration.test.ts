@@ -131,6 +131,13 @@ test('the choice of an engine for pods says if this machine cannot build the ima
   t.is(await explanation('systemd', false), '');
 });
 
+test('a user who cannot build the image is offered etcd, and a script keeps its engine', async (t) => {
+  const answers = { run: 'statefulset', cluster: 'demo' };
+  const environment = environmentWith({ canBuildImage: async () => false });
+  t.like(await nextQuestion(answers, environment), { default: 'etcd' });
+  t.like(await nextQuestion(answers, { ...environment, isUnattended: true }), { default: 'included' });
+});
+
 test('"Only write the files" after a failed login gives a plan that needs no deployment', async (t) => {
   const { plan } = await interview(['systemd', 'etcd', 'db', 'files'], {
     survey: async () => new WizardError('host-failed', 'refused'),

@@ -42,6 +42,8 @@ export interface InterviewEnvironment {
   readonly checks: SetupChecks;
   /** Whether the command line has decided the cluster's name. */
   readonly knowsName?: boolean;
+  /** Whether the defaults are accepted unasked. A script gets the same engine on every machine. */
+  readonly isUnattended?: boolean;
 }
 
 /** Inspects this machine without changing anything. */

@@ -4,7 +4,7 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { applicationNames, applications } from '../../plan/applications.js';
 import { parsePlan } from '../../plan/parse.js';
-import { invitedUsersOf, type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
+import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { expiryRule, noEndDate, parseDuration, parseExpiry } from '../../plan/until.js';
 import type { Dialogue } from './dialogue.js';
@@ -99,8 +99,13 @@ const applicationChoices = applicationNames.map(
   ],
 );
 
+const hasUser = ({ access }: Plan, name: string): boolean => access.users.some((user) => user.name === name);
+
+/** Enter must not select a user who exists. */
+const exampleName = (plan: Plan): string => (hasUser(plan, 'ann') ? '' : 'ann');
+
 export const additionDialogue = (plan: Plan): Dialogue => ({
-  questions: [createTextQuestion('name', 'User name', 'ann', (name) => newNameFinding(plan, name))],
+  questions: [createTextQuestion('name', 'User name', exampleName(plan), (name) => newNameFinding(plan, name))],
   followUps: (answers) =>
     newAccessQuestions(answers, {
       id: 'user',
@@ -123,7 +128,7 @@ export function invitationOptions(plan: Plan, answers: Answers): AnsweredOptions
 }
 
 export function invitationDialogue(plan: Plan): Dialogue {
-  const wasInvited = (name: string): boolean => invitedUsersOf(plan).some((user) => user.name === name);
+  const isKnown = (name: string): boolean => name !== rootUserAndRole && hasUser(plan, name);
   const unchanged: ChoiceRow = [
     sameAccess,
     'as before',
@@ -131,8 +136,8 @@ export function invitationDialogue(plan: Plan): Dialogue {
   ];
   return {
     questions: [
-      createTextQuestion('name', 'User name', 'ann', (name) =>
-        wasInvited(name) ? undefined : newNameFinding(plan, name),
+      createTextQuestion('name', 'User name', exampleName(plan), (name) =>
+        isKnown(name) ? undefined : newNameFinding(plan, name),
       ),
     ],
     followUps(answers) {
@@ -142,7 +147,7 @@ export function invitationDialogue(plan: Plan): Dialogue {
         name,
         roles: plan.access.roles,
         until: endDateOf(plan, name),
-        first: wasInvited(name) ? [unchanged] : [],
+        first: isKnown(name) ? [unchanged] : [],
       });
     },
     confirmation: 'here',

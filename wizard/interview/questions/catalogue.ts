@@ -42,10 +42,16 @@ const runQuestion = ({ hasSystemd }: MachineFacts): Question => ({
   shown: 3,
 });
 
-const engineQuestion = createChoiceQuestion('engine', 'Engine', [
-  ['included', engineLabels.included, 'nothing else to install; serves the etcd v3 API'],
-  ['etcd', engineLabels.etcd, 'the original; downloaded where it is missing'],
-]);
+async function engineQuestion(answers: Answers, { checks, isUnattended }: InterviewEnvironment): Promise<Question> {
+  const obstacle = await imageObstacle(answers, checks);
+  const needs = obstacle === undefined ? 'nothing else to install' : 'needs an image from another machine';
+  const question = createChoiceQuestion('engine', 'Engine', [
+    ['included', engineLabels.included, `${needs}; serves the etcd v3 API`],
+    ['etcd', engineLabels.etcd, 'the original; downloaded where it is missing'],
+  ]);
+  if (obstacle === undefined || isUnattended) return question;
+  return { ...question, default: 'etcd', explanation: `note: ${obstacle}` };
+}
 
 const formatQuestion = createChoiceQuestion('format', 'Which files?', [
   ['systemd', 'systemd units', 'with certificates and settings, in a folder for each server'],
@@ -100,8 +106,7 @@ async function* allQuestions(answers: Answers, environment: InterviewEnvironment
   // On servers the name is asked last, so that its default can follow from the application.
   const asksName = hasServers(answers) && environment.knowsName !== true;
   if (!asksName) yield assumed(nameQuestion(answers, defaultPlan.cluster.name));
-  const obstacle = await imageObstacle(answers, environment.checks);
-  yield assumed({ ...engineQuestion, ...(obstacle && { explanation: `note: ${obstacle}` }) }, run === 'local');
+  yield assumed(await engineQuestion(answers, environment), run === 'local');
   yield* memberQuestions(answers, environment);
   yield* accessQuestions(answers);
   yield editQuestion(answers, 'accessFields');

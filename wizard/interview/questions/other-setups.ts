@@ -2,6 +2,7 @@
 
 import { type Answers, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import type { Finding } from '../../errors/finding.js';
+import { withoutTlsHint } from '../../operations/adopt/adopted-plan.js';
 import { checkPathExists, type MenuTask, pathAnswer } from './task.js';
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
@@ -19,15 +20,23 @@ const tlsFiles = {
   key: 'Key of that certificate',
 };
 
-const isUnneeded = (id: string, answers: Answers): boolean =>
-  Boolean(answers['ca-key']) && ['cert', 'key'].includes(id);
+function isUnneeded(id: string, answers: Answers): boolean {
+  if (id === 'key' && answers.cert === '') return true;
+  return Boolean(answers['ca-key']) && ['cert', 'key'].includes(id);
+}
+
+function checkEndpoints(text: string): Finding | undefined {
+  const plain = wordsOf(text).find((endpoint) => endpoint.startsWith('http://'));
+  if (plain === undefined) return checkWords(text);
+  return { what: `${plain} has no TLS, so it can't be adopted`, hint: withoutTlsHint };
+}
 
 const adoption: MenuTask = {
   id: 'adopt',
   label: 'it exists already',
   description: 'adopt an etcd: writes a plan for it and reports its problems, without changing it',
   questions: [
-    createTextQuestion('endpoints', 'Endpoint of a member', 'https://127.0.0.1:2379', checkWords),
+    createTextQuestion('endpoints', 'Endpoint of a member', 'https://127.0.0.1:2379', checkEndpoints),
     ...Object.entries(tlsFiles).map(([id, title]) =>
       createTextQuestion(id, `${title} (a file; Enter for none)`, '', (path) =>
         path === '' ? undefined : checkPathExists(path),

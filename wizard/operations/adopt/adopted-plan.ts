@@ -131,11 +131,12 @@ const certifiedNames = ({ served }: Pick<RunningMember, 'served'>): readonly str
 
 const isReachable = (url: URL): boolean => !isUnspecified(hostOfUrl(url));
 
+export const withoutTlsHint =
+  'move the data, users and roles to a new cluster: etcdctl snapshot save, quorate init, quorate snapshot restore';
+
 function withoutTls(member: string, urls: readonly string[]): WizardError {
   const what = `clients connect to ${member} without TLS, at ${urls.join(', ')}: a plan can't describe that`;
-  const hint =
-    'move the data, users and roles to a new cluster: etcdctl snapshot save, quorate init, quorate snapshot restore';
-  return new WizardError('host-unfit', what, { member, hint });
+  return new WizardError('host-unfit', what, { member, hint: withoutTlsHint });
 }
 
 /** Keeps the existing key type, because clients may support only that one. */
