@@ -31,25 +31,32 @@ const titleComment = ({ user, cluster }: KitSettings): string =>
 const pathWord = (path: string): string =>
   path.includes('/') ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`;
 
-/** The commands that prepare a shell for a kit's settings. Kits are validated against these exact lines. */
-export const kitPreamble: readonly string[] = [
+/** These have to precede the settings, because they test the earlier value of ETCDCTL_CERT. */
+const forgetPassword: readonly string[] = [
   '# Forgets the password of a kit that was loaded before. The second line is for fish.',
   `! command -v unset >/dev/null || eval 'test -z "\${ETCDCTL_CERT:-}" || unset ETCDCTL_USER ETCDCTL_PASSWORD'`,
   'command -v unset >/dev/null || test -z "$ETCDCTL_CERT" || set -e ETCDCTL_USER ETCDCTL_PASSWORD',
+];
+
+const selectApi: readonly string[] = [
   '# etcdctl needs ETCDCTL_API up to 3.3, and warns about it from 3.6 on.',
   '! command -v etcdctl >/dev/null || etcdctl version >/dev/null 2>&1 || export ETCDCTL_API=3',
 ];
 
+/** The commands that prepare a shell for a kit's settings. Kits are validated against these exact lines. */
+export const kitPreamble: readonly string[] = [...forgetPassword, ...selectApi];
+
 /** NAME.env: the settings for etcdctl, to be sourced by a shell. */
-export function kitEnvironment(kit: KitSettings, preamble = kitPreamble): string {
+export function kitEnvironment(kit: KitSettings, { hasCommands = true } = {}): string {
   const variables: Readonly<Record<string, string>> = {
     ETCDCTL_ENDPOINTS: quoteShell(kit.endpoints.join(',')),
     ETCDCTL_CACERT: pathWord(kit.caFile),
     ETCDCTL_CERT: pathWord(kit.certificateFile),
     ETCDCTL_KEY: pathWord(kit.keyFile),
   };
-  const lines = Object.entries(variables).map(([name, word]) => `export ${name}=${word}`);
-  return [titleComment(kit), ...preamble, ...lines, ''].join('\n');
+  const settings = Object.entries(variables).map(([name, word]) => `export ${name}=${word}`);
+  const lines = hasCommands ? [...forgetPassword, '', ...settings, '', ...selectApi] : settings;
+  return [titleComment(kit), ...lines, ''].join('\n');
 }
 
 export const kitLoaderFile = 'load.sh';

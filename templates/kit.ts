@@ -3,6 +3,7 @@ import {
   fileName,
   type KitExample,
   type KitSettings,
+  type KitShell,
   kitTestCommand,
   loadKitLine,
   powerShellSettings,
@@ -45,7 +46,7 @@ const commands = (...lines: readonly string[]): string =>
 const permissionText = ({ isRoot, permissions }: Kit): string => {
   if (isRoot) return 'You are the administrator: you can read and write all keys, and manage users, roles and members.';
   if (permissions.length === 0) return 'You can sign in, but you have no permissions until you are given a role.';
-  return `You can\n\n${permissions.map((permission) => `- ${permission}`).join('\n')}`;
+  return `With this client kit, you can\n\n${permissions.map((permission) => `- ${permission}`).join('\n')}`;
 };
 
 function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
@@ -54,36 +55,20 @@ function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
   return [`$env:ETCDCTL_USER = ${quotePowerShell(`${user}:`)} + ${password}`];
 }
 
-/** The settings for etcdctl in the folder where the kit was unpacked. */
-const settings = (kit: Kit): string => `In sh, bash, zsh and fish:
+const testCommand = ({ isRoot, example }: Kit, shell: KitShell): string =>
+  isRoot ? 'etcdctl endpoint status -w table' : kitTestCommand(example, shell);
 
-${commands(loadKitLine('.', kit.loaderFile ?? `${kit.user}.env`))}
-
-In PowerShell:
-
-${commands(...powerShellSettings(kit), ...powerShellLogin(kit))}`;
-
-function exampleCommands({ example, isRoot, endpoints: [endpoint = ''] }: Kit): string {
-  if (isRoot) {
-    const save = 'etcdctl snapshot save backup.db';
-    return `${commands('etcdctl endpoint status -w table')}
-
+function singleEndpointText({ endpoints: [endpoint = ''] }: Kit): string {
+  const save = 'etcdctl snapshot save backup.db';
+  return `
 Some commands take one endpoint only. In sh, bash, zsh and fish:
 
 ${commands(`ETCDCTL_ENDPOINTS=${quoteShell(endpoint)} ${save}`)}
 
 In PowerShell, where the variable keeps this value for later commands:
 
-${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save}`)}`;
-  }
-  const note =
-    example === undefined
-      ? ''
-      : '\n\nThe kit works if this prints no error. The output is empty if there are no such keys yet.';
-  const line = kitTestCommand(example);
-  const forPowerShell = kitTestCommand(example, 'powershell');
-  const variant = forPowerShell === line ? '' : `\n\nOr in PowerShell:\n\n${commands(forPowerShell)}`;
-  return commands(line) + variant + note;
+${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save}`)}
+`;
 }
 
 const keyRow = ({ keyFile, keyIsElsewhere }: Kit): string =>
@@ -100,7 +85,7 @@ const passwordText = ({ passwordFile, needsPassword }: Kit): string =>
     : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that sign in by name and password. ${needsPassword ? '' : 'They still need the certificate to connect. '}Protect it like the key.\n`;
 
 const applicationSection = ({ applicationText }: Kit): string =>
-  applicationText === undefined ? '' : `${applicationText}\n## Other clients\n\n`;
+  applicationText === undefined ? '' : `${applicationText}\n`;
 
 const gatewayText = ({ applicationText }: Kit): string =>
   applicationText === undefined
@@ -143,18 +128,29 @@ Earlier builds of etcdctl and browsers can't connect.`;
 export function kitReadme(kit: Kit): string {
   return `# ${escapeMarkdown(kit.user)} on ${escapeMarkdown(kit.cluster)}
 
-${applicationSection(kit)}This folder is your client kit. It contains all you need to use the cluster ${escapeMarkdown(kit.cluster)}${kit.keyIsElsewhere ? ', except your private key: copy the key into it' : ''}.
-Open a terminal in this folder and run the lines for your shell, which configure etcdctl.
+${permissionText(kit)}
 
-${settings(kit)}
+${applicationSection(kit)}## Connect with etcdctl
 
-Then test the connection:
+${kit.keyIsElsewhere ? 'Copy your private key into this folder first. ' : ''}Open a terminal in this folder. In sh, bash, zsh and fish:
 
-${exampleCommands(kit)}
+${commands(loadKitLine('.', kit.loaderFile ?? `${kit.user}.env`), testCommand(kit, 'sh'))}
+
+The kit works if this prints no error.${kit.example === undefined ? '' : ' The output is empty if there are no such keys yet.'}
 
 ${kit.needsMlDsa ? mlDsaText : etcdctlText}
+
+In PowerShell:
+
+${commands(...powerShellSettings(kit), ...powerShellLogin(kit), testCommand(kit, 'powershell'))}
+${kit.isRoot ? singleEndpointText(kit) : ''}
+## Renewal
 ${renewalText(kit)}
-${permissionText(kit)}
+To see when your certificate expires:
+
+${commands(`openssl x509 -noout -enddate -in ${quoteShellIfNeeded(fileName(kit.certificateFile))}`)}
+
+## Files
 
 | file | what it is |
 |---|---|
@@ -166,9 +162,5 @@ ${passwordText(kit)}
 Other gRPC clients need the certificate, the key, the CA certificate and these endpoints:
 
 ${kit.endpoints.map((endpoint) => `- ${markdownCode(endpoint)}`).join('\n')}
-${gatewayText(kit)}
-To see when your certificate expires:
-
-${commands(`openssl x509 -noout -enddate -in ${quoteShellIfNeeded(fileName(kit.certificateFile))}`)}
-`;
+${gatewayText(kit)}`;
 }

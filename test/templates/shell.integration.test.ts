@@ -71,7 +71,7 @@ for (const shell of ['sh', 'dash', 'bash'] as const) {
 test('a comment cannot break out of its line', (t) => {
   const text = environmentFile(['m1\nETCD_NAME=evil'], { ETCD_NAME: 'm1' });
   t.is(text, '# m1 ETCD_NAME=evil\nETCD_NAME=m1\n');
-  t.is(kitEnvironment({ ...kitAt('/x'), user: 'a\nexport A=1' }, []).split('\n').length, 6);
+  t.is(kitEnvironment({ ...kitAt('/x'), user: 'a\nexport A=1' }, { hasCommands: false }).split('\n').length, 6);
 });
 
 for (const value of ['\0', 'a\0b', '\u0007', '\u001b[2J', '\r', '\u0085']) {
@@ -111,7 +111,8 @@ for (const [shell, [options, heading]] of Object.entries(shells))
         certificateFile: `/the/admin/${name}.crt`,
         keyFile: `/the/admin/${name}.key`,
       };
-      const [, block = ''] = new RegExp(`^In ${heading}\\b.*:\\n\\n((?: {4}.*\\n)+)`, 'm').exec(kitReadme(kit)) ?? [];
+      const [, block = ''] =
+        new RegExp(`\\bIn ${heading}\\b.*:\\n\\n((?: {4}(?!etcdctl).*\\n)+)`, 'm').exec(kitReadme(kit)) ?? [];
       const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorate unpacked ')));
       writeFileSync(join(folder, `${name}.env`), addRelocation(kitEnvironment(kit), name));
       writeFileSync(join(folder, `${name}.crt`), '');

@@ -66,7 +66,7 @@ export function renderKitFiles(
   const texts = {
     ...(renews && renewal),
     'portal.url': `${portalLink(contact, '/')}\n`,
-    [`${name}.env`]: kitEnvironment(kit, []),
+    [`${name}.env`]: kitEnvironment(kit, { hasCommands: false }),
     [`${name}.ps1`]: kitPowerShell(kit),
     'README.md': kitReadme(kit),
   };

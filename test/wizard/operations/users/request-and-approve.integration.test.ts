@@ -60,7 +60,7 @@ test('user approve writes a kit without a key while the cluster is stopped, and 
   const { publicKey, subject } = new X509Certificate(readFileSync(cluster.at('users/ann/ann.crt')));
   t.is(subject, 'CN=ann');
   t.true(publicKey.equals(createPublicKey(readFileSync(join(folder, 'ann.key'), 'utf8'))));
-  t.regex(readFileSync(cluster.at('users/ann/README.md'), 'utf8'), /copy the key into it/);
+  t.regex(readFileSync(cluster.at('users/ann/README.md'), 'utf8'), /Copy your private key into this folder/);
   t.is((await cluster.run(['plan'])).code, 0);
 
   const certificate = readFileSync(cluster.at('users/ann/ann.crt'), 'utf8');
