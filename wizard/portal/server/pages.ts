@@ -101,7 +101,7 @@ const phoneNotice = html`<aside id="phone" class="card notice" hidden>
 /** Anyone may open the page, so names are shown only after the code. */
 const commandSection = ({ contact }: PortalFiles, id: string): Markup => html`<section id="command" class="card">
 <h2>Paste this line into a terminal</h2>
-<p>It accepts your invitation: it asks for your code, installs your client kit, and tests the connection.</p>
+<p>It is the same line as in your invitation. It asks for your code, installs your client kit, and tests the connection.</p>
 <pre data-lines="join">${joinCommandLine(contact, id)}</pre>
 <button type="button" data-copy="join">Copy</button>
 <p class="quiet">It needs curl, openssl and tar. If you have Quorate, you can run <code>quorate join</code> with this page's address instead.</p>
