@@ -104,7 +104,9 @@ const commandSection = ({ contact }: PortalFiles, id: string): Markup => html`<s
 <p>It is the same line as in your invitation. It asks for your code, installs your client kit, and tests the connection.</p>
 <pre data-lines="join">${joinCommandLine(contact, id)}</pre>
 <button type="button" data-copy="join">Copy</button>
-<p class="quiet">It needs curl, openssl and tar. If you have Quorate, you can run <code>quorate join</code> with this page's address instead.</p>
+<p class="quiet">It needs curl, openssl and tar.</p>
+<details><summary>If you have Quorate</summary>
+<pre>quorate join '${portalLink(contact, `/join/${id}`)}'</pre></details>
 </section>`;
 
 const downloadIntroduction = ({ settings }: PortalFiles): Markup => html`<h2>Or download the kit</h2>
