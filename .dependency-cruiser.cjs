@@ -92,6 +92,7 @@ const layersByFolder = {
     ['upkeep', 'members', 'takeover'],
     ['kubernetes'],
     ['users'],
+    ['change-plan'],
     ['plan-files'],
     ['credentials'],
     ['portal'],
@@ -162,6 +163,16 @@ module.exports = {
           '^wizard/(runtime/|(cli/commands|operations/apply/scoped)/up\\.ts$|operations/(start|apply/member-phase)/local\\.ts$)',
       },
       to: matching('^wizard/runtime/local/'),
+    },
+    {
+      name: 'one-writer-of-the-plan',
+      comment: 'use changePlan; the others only record what a CA requires, or which members a cluster has',
+      severity: 'error',
+      from: {
+        path: '^wizard/',
+        pathNot: '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|member-state/added|recovery/runner))\\.ts$',
+      },
+      to: matching('^wizard/dir/plan-write'),
     },
     {
       name: 'apply-knows-no-kind',

@@ -76,6 +76,7 @@ export {
 export { removeStaleTempFiles } from './files/temporary-files.js';
 export { decodeText, hasUtf16Bom, invisibleCharacters } from './files/text.js';
 export {
+  checkFreeSpace,
   ensureFolder,
   privateMode,
   publicMode,

@@ -1,8 +1,9 @@
-import { previewPlanEdit } from './dir/plan-store.js';
+import { draftPlan, noEdit, type PlanReader } from './dir/plan-store.js';
 import type { Session } from './dir/session.js';
 import type { Engine } from './engine/engine.js';
 import { engineFor } from './engine/engines.js';
 import type { Plan } from './plan/plan.js';
+import { planInEffect } from './runtime/in-effect.js';
 import type { Runtime } from './runtime/runtime.js';
 import { runtimeFor } from './runtime/runtimes.js';
 
@@ -14,7 +15,10 @@ export interface Workspace extends Session {
 }
 
 /** Open it again after the plan has changed. */
-export function openWorkspace({ dir, signal, now, passphrases, confirm, report }: Session, plan: Plan): Workspace {
+export function openWorkspace(
+  { dir, signal, now, passphrases, confirm, report, planView }: Session,
+  plan: Plan,
+): Workspace {
   return {
     dir,
     signal,
@@ -22,12 +26,17 @@ export function openWorkspace({ dir, signal, now, passphrases, confirm, report }
     passphrases,
     confirm,
     report,
+    planView,
     plan,
     engine: engineFor(plan),
     runtime: runtimeFor(plan),
   };
 }
 
+/** A plan file's content as this command sees it. */
+export const viewPlan = async ({ dir, planView = 'in-effect' }: PlanReader, plan: Plan): Promise<Plan> =>
+  planView === 'in-effect' ? planInEffect(plan, dir) : plan;
+
 /** With the plan that DIR has now, after an operation may have edited it. */
 export const reopenWorkspace = async (session: Session): Promise<Workspace> =>
-  openWorkspace(session, await previewPlanEdit(session.dir, (text) => text));
+  openWorkspace(session, await viewPlan(session, (await draftPlan(session, noEdit)).plan));

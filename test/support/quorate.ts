@@ -7,7 +7,8 @@ import { quoteShell } from '#templates';
 import { runCli } from '../../wizard/bin/program.js';
 import { reportError } from '../../wizard/cli/report.js';
 import { Terminal } from '../../wizard/cli/terminal.js';
-import { watchDir } from './refusals.js';
+import { isRefusal } from '../../wizard/errors/work.js';
+import { type Failure, watchDir } from './refusals.js';
 
 /** The bin. */
 export const main = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
@@ -36,7 +37,7 @@ async function endOf(child: ChildProcessWithoutNullStreams): Promise<Ended> {
 }
 
 /** What the command adds to an error under NODE_DEBUG=quorate. */
-const errorCodeLine = /^QUORATE \S+: error code (\S+)\n/m;
+const errorCodeLine = /^QUORATE \S+: (refusal|error code) (\S+)\n/m;
 
 export function start(
   args: readonly string[],
@@ -49,7 +50,8 @@ export function start(
   const child = spawn(process.execPath, [program, ...args], { env });
   child.stdin.end(input);
   const ended = endOf(child).then(({ code, stdout, stderr }) => {
-    checkRefusal(errorCodeLine.exec(stderr)?.[1], stderr);
+    const failure = errorCodeLine.exec(stderr) ?? undefined;
+    checkRefusal(failure && { code: failure[2], isRefusal: failure[1] === 'refusal' }, stderr);
     return { code, stdout, stderr: stderr.replace(errorCodeLine, '') };
   });
   return { ended, kill: (signal) => child.kill(signal) };
@@ -103,7 +105,7 @@ export async function runHere(
   // As main.ts does: calls that are under way listen.
   setMaxListeners(0, signal);
   const checkRefusal = watchDir(args, environment, onViolation);
-  let errorCode: string | undefined;
+  let failure: Failure | undefined;
   const code = await runCli({
     args,
     environment: withoutTerminal(environment),
@@ -111,9 +113,9 @@ export async function runHere(
     signal,
     now: () => new Date(Date.now() + daysAhead * 86_400_000),
   }).catch((error: NodeJS.ErrnoException) => {
-    errorCode = error.code;
+    failure = { code: error.code, isRefusal: isRefusal(error) };
     return reportError(terminal, error);
   });
-  checkRefusal(errorCode, stderr.text());
+  checkRefusal(failure, stderr.text());
   return { code, stdout: stdout.text(), stderr: stderr.text() };
 }

@@ -10,32 +10,14 @@ import { historyFile, portalFiles, stateFile } from '../../wizard/dir/layout.js'
 // The originals: a test replaces these functions to see which files a command opens.
 const { closeSync, openSync, readdirSync, readFileSync, statSync } = fs;
 
-/** Errors that interrupt work which has begun. Any other code is a refusal, so a new one is checked from the start. */
-const interruptions: ReadonlySet<string> = new Set([
-  'authority-waiting',
-  'cancelled',
-  'connection-failed',
-  'disk-full',
-  'file-failed',
-  'host-failed',
-  'member-failed',
-  'no-leader',
-  'timeout',
-  'unverified',
-]);
+export interface Failure {
+  readonly code: string | undefined;
+  /** Whether the command ended before it called `beginWork`. */
+  readonly isRefusal: boolean;
+}
 
-/** Interruptions whose released code is also that of refusals. Repeating the command continues them. */
-const interruptionTexts = [
-  /is still in the store/,
-  /the change is saved/,
-  /did not load the new certificates yet/,
-  /stopped after [1-9]\d* of \d+ steps/,
-  // The first step of a rollout uploads the release and runs it.
-  /does not run on these hosts/,
-  /rolled back to the previous/,
-  // apply revokes first, also if a member then fails to start.
-  /not in the plan any more/,
-];
+/** Bad input has to be refused before any work. */
+const inputErrors: ReadonlySet<unknown> = new Set(['answer-refused', 'passphrase-needed', 'passphrase-wrong', 'usage']);
 
 /** Running members and portals write these. Closing LMDB's lock file would also release this process's locks on it. */
 const volatilePaths = /^(run|data|portal-state)$|\.mdb-lock$/;
@@ -96,7 +78,7 @@ function stateSectionsIn(dir: string): [name: string, value: unknown][] {
   }
 }
 
-function* fingerprintsIn(dir: string, folder = ''): Generator<[path: string, fingerprint: unknown]> {
+export function* fingerprintsIn(dir: string, folder = ''): Generator<[path: string, fingerprint: unknown]> {
   for (const entry of entriesOf(join(dir, folder))) {
     const path = join(folder, entry.name);
     if (volatilePaths.test(path) || path === gitignore) continue;
@@ -106,7 +88,7 @@ function* fingerprintsIn(dir: string, folder = ''): Generator<[path: string, fin
   }
 }
 
-function changesBetween(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): string[] {
+export function changesBetween(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): string[] {
   const paths = [...new Set([...before.keys(), ...after.keys()])];
   const hasPortal = paths.some((path) => path.endsWith(portalFiles.settings));
   // Until a command records the users, they are derived from the other files.
@@ -133,29 +115,24 @@ function begin(dir: string): Command {
 /**
  * Call it before a command starts.
  * @param onViolation called if the command refused and changed DIR
- * @returns a function to call with the command's error code, if any
+ * @returns a function to call with the command's failure, if any
  */
 export function watchDir(
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
   onViolation: (message: string) => void = fail,
-): (errorCode: string | undefined, stderr: string) => void {
+): (failure: Failure | undefined, stderr: string) => void {
   const option = args.includes('--dir') ? args[args.lastIndexOf('--dir') + 1] : undefined;
   const command = begin(resolve(option || environment.QUORATE_DIR || 'quorate'));
   const before = new Map(fingerprintsIn(command.dir));
-  return (errorCode, stderr) => {
+  return (failure, stderr) => {
     running.delete(command);
-    if (errorCode === undefined || interruptions.has(errorCode) || command.overlapped) return;
-    if (interruptionTexts.some((text) => text.test(stderr))) return;
-    // Upkeep does all of its tasks, and then reports those that failed.
-    if (args.includes('upkeep') && errorCode === 'unhealthy') return;
-    // A leak is recorded although the rotation has to wait for a member.
-    if (args.includes('--new-keys') && stderr.includes(' is stopped: ')) return;
-    // Before it decides, a rotation tests its previous stage with short-lived certificates, and records those.
-    const probed = args.includes('--finish') ? ledgers : [];
-    const after = new Map(fingerprintsIn(command.dir));
-    const changed = changesBetween(before, after).filter((path) => !probed.includes(path));
+    if (failure === undefined || command.overlapped) return;
+    if (!failure.isRefusal && !inputErrors.has(failure.code)) return;
+    const changed = changesBetween(before, new Map(fingerprintsIn(command.dir)));
     if (changed.length > 0)
-      onViolation(`quorate ${args.join(' ')} refused with ${errorCode}, but changed ${changed.join(', ')}:\n${stderr}`);
+      onViolation(
+        `quorate ${args.join(' ')} refused with ${failure.code}, but changed ${changed.join(', ')}:\n${stderr}`,
+      );
   };
 }

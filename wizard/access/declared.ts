@@ -61,13 +61,13 @@ interface ApplyOptions extends CompareOptions {
 
 /**
  * Applies what is declared to the cluster, and verifies it.
- * @returns the number of steps
+ * @returns the number of steps, and what the store has afterwards
  * @throws WizardError `plan-differs` if another client changes it at the same time, and like `applyAccess`
  */
 export async function applyDeclaredAccess(
   options: ApplyOptions,
   { facts, phases, decisions }: Compared,
-): Promise<number> {
+): Promise<{ readonly steps: number; readonly after: AccessFacts }> {
   const { site, prune, operator, dir, signal } = options;
   const { auth } = site.client;
   const steps = flattenPhases(phases);
@@ -83,7 +83,7 @@ export async function applyDeclaredAccess(
   });
   await logEvents(site, after.log, permissionEventsAfter(facts, phases, after.store));
   const { length: left } = flattenPhases(planAccess(after, prune, operator).phases);
-  if (left === 0) return steps.length + changed.length;
+  if (left === 0) return { steps: steps.length + changed.length, after };
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
 }

@@ -1,4 +1,4 @@
-import { ClusterError, withTimeout } from '#cluster';
+import { ClusterError } from '#cluster';
 import { withRootClient } from '../client/client.js';
 import { acceptsConnections } from '../client/health.js';
 import { hasAdminFiles } from '../dir/admin-files.js';
@@ -10,7 +10,6 @@ import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
 
 const connectTimeoutMs = 1_000;
-const readTimeoutMs = 5_000;
 
 /** Users and roles of a running cluster, or why they are unknown. */
 export type LiveAccess =
@@ -60,10 +59,8 @@ export async function readLiveAccess(
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {
     return await withRootClient(plan, dir, async (client) => {
-      const { enabled, revision, facts } = await withTimeout(readTimeoutMs, signal, async (late) => {
-        const status = await client.auth.status({ signal: late });
-        return { ...status, facts: await observeAccess(client, plan, dir, late) };
-      });
+      const { enabled, revision } = await client.auth.status({ signal });
+      const facts = await observeAccess(client, plan, dir, signal);
       const passwords = await findPasswordDifferences(client.auth, asked, dir, signal);
       return { authIsOn: enabled, facts, passwords, revision };
     });

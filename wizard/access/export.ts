@@ -29,14 +29,14 @@ export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Ex
   const others = [...roles].filter(([name]) => name !== rootUserAndRole);
   const leftOut = others.flatMap(([role, permissions]) =>
     permissions
-      .filter((permission) => planned(permission) === undefined)
+      .filter((permission) => toPlanPermission(permission) === undefined)
       .map(({ key }) => `role ${role}: left out the permission for ${formatKey(key)}, which is not UTF-8 text`),
   );
   return {
     declared: {
       roles: others.map(([name, permissions]) => ({
         name,
-        permissions: permissions.flatMap((each) => planned(each) ?? []),
+        permissions: permissions.flatMap((each) => toPlanPermission(each) ?? []),
       })),
       users: [...users]
         .filter(([name]) => people?.has(name) !== true)
@@ -47,7 +47,7 @@ export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Ex
 }
 
 /** Returns undefined if a key is not UTF-8 text. */
-function planned({ access, key, end }: Permission): PlanPermission | undefined {
+export function toPlanPermission({ access, key, end }: Permission): PlanPermission | undefined {
   if (end === '\0' && (key === '\0' || key === '')) return { access, prefix: '' };
   const keyAsBytes = keyFromLatin1(key);
   const endAsBytes = keyFromLatin1(end ?? '');

@@ -39,3 +39,31 @@ export function formatPermissions({ read, write }: EffectivePermissions): string
     ...lines('write', subtractIntervals(write, both)),
   ];
 }
+
+const hasName = (interval: Interval): boolean => /^(prefix|key|every key)/.test(formatKeyInterval(interval));
+
+/** Joins what is left of a prefix without narrower ones: `prefix /a/ except prefix /a/b/`. */
+function formatRemainders(intervals: IntervalSet): string[] {
+  const lines: string[] = [];
+  let rest = intervals;
+  for (let [first] = rest; first !== undefined; [first] = rest) {
+    const { from } = first;
+    const last = Math.max(
+      0,
+      rest.findIndex(({ to }) => hasName({ from, to })),
+    );
+    const whole = { from, to: rest[last]?.to };
+    const gaps = formatRemainders(subtractIntervals([whole], rest.slice(0, last + 1)));
+    const exceptions = gaps.map((gap) => (gap.includes(' except ') ? `(${gap})` : gap)).join(' and ');
+    lines.push(formatKeyInterval(whole) + (exceptions && ` except ${exceptions}`));
+    rest = rest.slice(last + 1);
+  }
+  return lines;
+}
+
+/** Like `formatPermissions`, for the difference between two sets of them. */
+export function formatPermissionDifference({ read, write }: EffectivePermissions): string[] {
+  const [reads, writes] = [new Set(formatRemainders(read)), new Set(formatRemainders(write))];
+  const accessTo = (keys: string): string => (reads.has(keys) ? 'read' : '') + (writes.has(keys) ? 'write' : '');
+  return [...new Set([...reads, ...writes])].map((keys) => `${accessTo(keys)} ${keys}`);
+}

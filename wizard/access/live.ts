@@ -41,8 +41,9 @@ export async function readAccess(
     scope.users ?? auth.userList(options),
     listPortalUserNames(client, signal, scope.users),
   ]);
+  const selected = scope.roles && new Set(scope.roles);
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
-    scope.roles?.includes(role) === false ? [] : (await auth.roleGet(role, options)).map(fromStoredPermission);
+    selected?.has(role) === false ? [] : (await auth.roleGet(role, options)).map(fromStoredPermission);
   const isCurrent = earlier?.revision !== undefined && earlier.revision === (await auth.status(options)).revision;
   const found = await mapConcurrent(users, async (user) => {
     const held = isCurrent ? earlier.users.get(user) : await auth.userGet(user, options).catch(unlessMissing);

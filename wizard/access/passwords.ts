@@ -5,6 +5,7 @@ import { kitFiles } from '../dir/layout.js';
 import { generatePassword, readPassword } from '../dir/passwords.js';
 import { moveToRetired } from '../dir/set-aside.js';
 import { WizardError } from '../errors/errors.js';
+import { beginWork } from '../errors/work.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
@@ -121,6 +122,7 @@ const changeTimeoutMs = 15_000;
 /** If commands sign in with this password, both are kept until the store has responded. */
 async function changeInStore(auth: Auth, login: AdminLogin, dir: string, signal: AbortSignal): Promise<void> {
   const isAdmin = (await adoptedLogin.read(dir))?.user === login.user;
+  beginWork();
   if (isAdmin) await pendingLogin.write(dir, login);
   await auth.userChangePassword(login.user, login.password, { signal, timeoutMs: changeTimeoutMs });
   if (!isAdmin) return;

@@ -3,6 +3,7 @@
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { toStoredPermission } from '../client/permissions.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
+import { beginWork } from '../errors/work.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { AccessPhase, AccessStep } from './steps.js';
 import { flattenPhases, planUserSteps } from './steps.js';
@@ -99,6 +100,7 @@ async function takeOnce(options: StepOptions, step: AccessStep): Promise<void> {
 
 async function take({ auth, passwordOf, signal }: StepOptions, step: AccessStep): Promise<void> {
   const options = { signal, timeoutMs };
+  beginWork();
   switch (step.does) {
     case 'add-role':
       return auth.roleAdd(step.role, options);

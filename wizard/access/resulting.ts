@@ -1,6 +1,6 @@
 // What a user can do according to the store, as it is shown after a grant and before an approval.
 
-import { formatEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
+import { formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { quoteIfNeeded } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
@@ -45,6 +45,15 @@ export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
   const end = findLastEndDate(facts, name, grants);
   const hasPassed = end !== undefined && parseExpiry(end) <= facts.now.getTime();
   return { name, roles, proposedUntil: hasPassed ? undefined : end, endedAt: hasPassed ? end : undefined };
+}
+
+/** For a grant without an end date. Undefined unless the user's access is temporary. */
+export function missingEndDateWarning({ name, endedAt, proposedUntil }: UserAccess): string | undefined {
+  const confirm = `--until ${noEndDate} confirms that it has none`;
+  if (endedAt !== undefined)
+    return `the access of ${name} ended ${formatEndDate(endedAt)}, and this role has no end date; --until DATE sets one, and ${confirm}`;
+  if (proposedUntil === undefined) return undefined;
+  return `the access of ${name} was granted until ${formatEndDate(proposedUntil)}, but this role has no end date; --until ${proposedUntil} sets it, and ${confirm}`;
 }
 
 export interface AccessOfUsers {

@@ -119,11 +119,13 @@ export function planRoleSteps(role: string, has: readonly Permission[], wanted: 
   const first = grants.map((permission) => widened(permission, heldAt.get(rangeOf(permission))));
   const granted = new Set(grants.map(rangeOf));
   const excess = has.filter((permission) => !kept.includes(permission) && !granted.has(rangeOf(permission)));
+  // etcd can hold two permissions for one range, and revokes both.
+  const twins = kept.filter((permission) => excess.some((each) => rangeOf(each) === rangeOf(permission)));
   const narrowed = grants.filter(({ access }, at) => access !== first[at]?.access);
   return [
     ...first.map((permission) => ({ does: 'grant', role, permission }) as const),
     ...excess.map((permission) => ({ does: 'revoke', role, permission }) as const),
-    ...narrowed.map((permission) => ({ does: 'grant', role, permission }) as const),
+    ...[...twins, ...narrowed].map((permission) => ({ does: 'grant', role, permission }) as const),
   ];
 }
 

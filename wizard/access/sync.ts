@@ -88,12 +88,12 @@ export async function planAccessChange(site: AccessSite, filter: AccessFilter): 
 export async function planRoleChange(
   site: AccessSite,
   names: readonly string[],
-  change: (held: readonly Permission[] | undefined) => readonly Permission[] | undefined,
+  change: (held: readonly Permission[] | undefined, name: string) => readonly Permission[] | undefined,
 ): Promise<AccessChangeSet> {
   const { facts, revisions } = await read(site, [], () => names);
   const roles = new Map(facts.store.roles);
   for (const name of names) {
-    const wanted = change(roles.get(name));
+    const wanted = change(roles.get(name), name);
     if (wanted === undefined) roles.delete(name);
     else roles.set(name, wanted);
   }

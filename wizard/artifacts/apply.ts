@@ -1,14 +1,14 @@
 import { dirname, join } from 'node:path';
-import { isFolder, listFolder, pathExists, removeStaleTempFiles } from '#pki';
+import { isFolder, removeStaleTempFiles } from '#pki';
 import { recordAdoptedMembers } from '../dir/adoption.js';
 import { withDirLedgers } from '../dir/authority.js';
 import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.js';
-import { kitFiles, kitsFolder } from '../dir/layout.js';
 import { takeLock } from '../dir/lock.js';
 import { finishCaSwap } from '../dir/rotation-stage.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
-import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
+import { beginWork } from '../errors/work.js';
+import { type Plan, usersOf } from '../plan/plan.js';
 import { checkNamelessCertificate } from '../probes/gateway-user.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -22,6 +22,7 @@ import { requirePeerDomainKept } from './members.js';
 import { needsCaImport } from './missing-ca.js';
 import { readPkiState } from './reference.js';
 import { ArtifactRunContext, type ArtifactRunOptions } from './run-context.js';
+import { artifactsInScope, type FileScope } from './scope.js';
 import { findSurplusArtifacts } from './surplus.js';
 
 /** One change that apply makes. */
@@ -31,8 +32,8 @@ export interface ApplyStep extends ArtifactChange {
 
 export interface ApplyOptions extends ArtifactRunOptions {
   readonly plan: Plan;
-  /** The users that changed. The files of others are not read: their client kit is only created if it is missing. */
-  readonly users?: readonly string[] | undefined;
+  /** By default, all files are written. */
+  readonly scope?: FileScope | undefined;
   /** Keeps files that the plan no longer needs; otherwise they are moved to DIR/retired. */
   readonly keepSurplus?: boolean;
   /** Keeps the client kits and the portal that the plan no longer has. */
@@ -63,19 +64,12 @@ export async function computePendingChanges(plan: Plan, dir: string, now: Date):
 export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
   (await computePendingChanges(plan, dir, now)).steps;
 
-async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, users }: Partial<ApplyOptions> = {}) {
+async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, scope }: Partial<ApplyOptions> = {}) {
   if (await needsCaImport(plan, dir)) return [];
-  const desired = desiredArtifacts(plan, dir, users && (await changedUsers(plan, dir, users)));
+  const selected = scope && (await artifactsInScope(plan, dir, scope));
+  if (selected !== undefined) return selected;
+  const desired = desiredArtifacts(plan, dir);
   return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired, keepUserFiles))];
-}
-
-/** Adds the users without a client kit: the plan may have been edited. */
-async function changedUsers(plan: Plan, dir: string, users: readonly string[]): Promise<ReadonlySet<string>> {
-  const present = new Set(await listFolder(join(dir, kitsFolder)));
-  // After an adoption without the CA key, root's folder may have only a password.
-  if (!(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)))) present.delete(rootUserAndRole);
-  const missing = usersOf(plan).flatMap(({ name }) => (present.has(name) ? [] : [name]));
-  return new Set([...users, ...missing]);
 }
 
 async function findMissingFolders(artifacts: readonly Artifact[], dir: string): Promise<ReadonlySet<string>> {
@@ -140,11 +134,13 @@ export async function applyArtifacts(options: ApplyOptions): Promise<readonly Ap
 async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly ApplyStep[]> {
   const { plan, dir, now, signal, say } = options;
   await finishCaSwap(dir);
-  await requirePeerDomainKept(plan, dir);
-  await runtimeFor(plan).driver.checkSettings?.(dir);
+  await checkMemberSettings(options);
   // After an interrupted run, any user's files may be incomplete.
-  const users = interruptedPid === undefined ? options.users : undefined;
-  const artifacts = await artifactsOf(plan, dir, { ...options, users });
+  const everyUser = interruptedPid === undefined ? {} : { users: usersOf(plan).map(({ name }) => name) };
+  const artifacts = await artifactsOf(plan, dir, {
+    ...options,
+    scope: options.scope && { ...options.scope, ...everyUser },
+  });
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now()))];
   if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));
@@ -158,14 +154,10 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     for (const note of notes) say(note);
   };
   try {
-    if (steps.some(createsNamelessCertificate)) await checkNamelessCertificate(options);
-    await prepare(run, steps);
+    await prepare(options, run, steps);
+    if (steps.length > 0) beginWork();
     await options.beforeWriting?.();
-    const wasUnprotected = await protectFromGit(dir, plan);
-    const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
-    const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
-    if (warning !== undefined) say(warning);
-    if (createsKeys && ignoresModes(dir)) say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
+    await protectKeys(options, steps);
     for (const phase of Object.values(artifactPhases)) {
       if (phase === artifactPhases.revocations && run.hasNewCrl) {
         const copies = artifacts.filter(
@@ -178,7 +170,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
     await updateBundles(plan, dir);
-    if (!runtimeFor(plan).layout.hasMemberFiles)
+    if (options.scope === undefined && !runtimeFor(plan).layout.hasMemberFiles)
       await recordAdoptedMembers(
         dir,
         plan.members.map(({ name }) => name),
@@ -189,11 +181,38 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   }
 }
 
+async function protectKeys({ plan, dir, say }: ApplyOptions, steps: readonly ApplyStep[]): Promise<void> {
+  const wasUnprotected = await protectFromGit(dir, plan);
+  const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
+  const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
+  if (warning !== undefined) say(warning);
+  if (createsKeys && ignoresModes(dir)) say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
+}
+
+type CheckOptions = Omit<ApplyOptions, 'say' | 'progress'>;
+
+async function checkMemberSettings({ plan, dir, scope }: CheckOptions): Promise<void> {
+  if (scope !== undefined) return;
+  await requirePeerDomainKept(plan, dir);
+  await runtimeFor(plan).driver.checkSettings?.(dir);
+}
+
+/** Runs only the checks of `applyArtifacts`, which then does not ask for the passphrase again. Needs DIR's lock. */
+export async function checkArtifacts(options: CheckOptions): Promise<void> {
+  const { plan, dir, now } = options;
+  await finishCaSwap(dir);
+  await checkMemberSettings(options);
+  const steps = await stepsFor(await artifactsOf(plan, dir, options), dir, now());
+  const run = new ArtifactRunContext(options);
+  await prepare(options, run, steps).finally(() => run.close());
+}
+
 const createsNamelessCertificate = ({ action, artifact }: ApplyStep): boolean =>
   action === 'create' && 'request' in artifact && artifact.request.commonName === '';
 
 /** Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key. */
-async function prepare(run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
+async function prepare(options: CheckOptions, run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
+  if (steps.some(createsNamelessCertificate)) await checkNamelessCertificate(options);
   const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));
   const written = new Set(
     steps.flatMap(({ artifact }) => ('keyPath' in artifact ? [artifact.path, artifact.keyPath] : artifact.path)),

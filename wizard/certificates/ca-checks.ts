@@ -96,7 +96,7 @@ export async function readKnownChains(dir: string): Promise<readonly (AuthorityC
 /** Checks that a rotation to this CA can be completed. @throws WizardError `rotation` */
 export async function requireSuccessor(plan: Plan, dir: string, next: AuthorityChain): Promise<void> {
   const refuse = (why: string, hint: string): never => {
-    throw new WizardError('rotation', `can't rotate to ${next.certificate.commonName}: ${why}; nothing was changed`, {
+    throw new WizardError('rotation', `can't rotate to ${next.certificate.commonName}: ${why}`, {
       hint,
     });
   };

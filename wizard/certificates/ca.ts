@@ -27,7 +27,7 @@ import { isAdopted } from '../dir/adoption.js';
 import { protectFromGit } from '../dir/gitignore.js';
 import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
-import { editPlan } from '../dir/plan-store.js';
+import { editPlan } from '../dir/plan-write.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
 import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';

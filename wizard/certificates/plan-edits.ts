@@ -2,9 +2,7 @@
 
 import { join } from 'node:path';
 import { authorityState, canSignAuthorities, certificatesOf, permitsName, requireValidAuthority } from '#pki';
-import { requirePeerDomainKept } from '../artifacts/members.js';
 import { pkiFolder } from '../dir/layout.js';
-import { previewPlanEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
@@ -12,17 +10,17 @@ import { findPlanConflicts } from './ca-checks.js';
 
 /**
  * Call before a changed plan is written. Conflicts that the plan in DIR already has do not count.
- * @param now also requires the CA to be valid at that time
  * @throws WizardError `answer-refused`, `plan-differs` · PkiError `request-refused`
  */
-export async function requireIssuable(dir: string, next: Plan, now?: Date): Promise<void> {
+export async function requireIssuable(dir: string, before: Plan, next: Plan, now: Date): Promise<void> {
   const ca = await authorityState(join(dir, pkiFolder));
   if (ca.state !== 'whole') return;
-  if (now !== undefined) requireValidAuthority(ca.certificate, 'a new user or member', now);
-  await requirePeerDomainKept(next, dir);
+  const isLarger = next.members.length > before.members.length || next.access.users.length > before.access.users.length;
+  if (isLarger) requireValidAuthority(ca.certificate, 'a new user or member', now);
+
   const conflicts = findPlanConflicts(next, dir, ca);
   if (conflicts.length === 0) return;
-  const before = await previewPlanEdit(dir, (text) => text);
+
   const existing = findPlanConflicts(before, dir, ca);
   const added = conflicts.filter((conflict) => !existing.includes(conflict));
   if (added.length === 0) return;
@@ -32,7 +30,7 @@ export async function requireIssuable(dir: string, next: Plan, now?: Date): Prom
     remedies.push(`hand out a kit from ${command('user add NAME --role ROLE')} instead`);
   // The other conflicts are with the CA's name constraints.
   if (added.length > remedies.length) remedies.push('use addresses that the CA allows and user names without dots');
-  throw new WizardError('answer-refused', `${added.join('; ')}; nothing was changed`, {
+  throw new WizardError('answer-refused', added.join('; '), {
     hint: `${remedies.join('; ')}, or rotate to a CA without this limit: quorate cert rotate-ca --help`,
   });
 }

@@ -22,6 +22,7 @@ import { takeLock } from '../dir/lock.js';
 import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { beginWork } from '../errors/work.js';
 import { requirePeerNameKept } from '../runtime/peer-domain.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { readKnownChains } from './ca-checks.js';
@@ -93,6 +94,7 @@ export async function renewManagedCertificates(options: RenewOptions): Promise<r
       const artifact = { ...planned, request: { ...planned.request, days } };
       if (newKey && artifact.kind === 'key-pair') notes.push(...(await withNewKey(run, artifact)));
       else notes.push(...(await handlerOf(artifact).take(run, 'renew')));
+      beginWork();
     }
     return notes;
   } finally {

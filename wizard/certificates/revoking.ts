@@ -12,6 +12,7 @@ import { finishCaSwap, listCaFolders } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
+import { beginWork } from '../errors/work.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
@@ -119,6 +120,7 @@ async function changeLedgers<Result>(
     const [signing] = opened;
     assert(signing);
     const ledgers = opened.map(({ authority }) => authority.ledger);
+    beginWork();
     const result = await change(signing.authority, ledgers);
     if (ledgers.length > 1) {
       const revocations = new Map(ledgers.flatMap((ledger) => [...ledger.revocations()]));

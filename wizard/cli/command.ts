@@ -1,4 +1,4 @@
-import type { Session } from '../dir/session.js';
+import type { PlanView, Session } from '../dir/session.js';
 import type { ExitCode } from '../errors/errors.js';
 import type { GuardOptions } from '../runtime/runtime.js';
 import { passphraseVariable, passwordVariable } from './given-secrets.js';
@@ -52,6 +52,8 @@ export interface CommandEntry<Option extends string, Argument extends string> ex
    * although DIR is outdated or has no CA.
    */
   readonly hosts?: (given: OptionValues<Option>) => GuardOptions['hosts'];
+  /** By default, edits of the members that are not applied yet do not affect it. */
+  readonly planView?: PlanView;
   /** Whether it copies the Node.js that runs it to other machines. */
   readonly copiesNode?: true;
 }

@@ -21,18 +21,15 @@ export async function readPasswordFromStdin({ terminal }: Context, user: string)
   return password;
 }
 
-/** @returns the password by user name @throws WizardError `usage`, `answer-refused`, `cancelled` */
-export async function readPasswordOfNewUser(
-  context: Context,
-  [name, ...others]: readonly string[],
-): Promise<ReadonlyMap<string, string>> {
+/**  @throws WizardError `usage`, `answer-refused`, `cancelled` */
+export async function readPasswordOfNewUser(context: Context, [name, ...others]: readonly string[]): Promise<string> {
   if (name === undefined || others.length > 0)
     throw usageError(`${flag} takes one user`, 'add them one at a time, or generate their passwords with --password');
   const password = await readPasswordFromStdin(context, name);
   const present = await readPassword(join(context.dir, kitFiles(name).password));
   if (present !== undefined && present !== password)
-    throw new WizardError('answer-refused', `the client kit of ${name} has another password; nothing was changed`, {
+    throw new WizardError('answer-refused', `the client kit of ${name} has another password`, {
       hint: [{ text: 'to replace it', command: ['user', 'passwd', name, flag] }],
     });
-  return new Map([[name, password]]);
+  return password;
 }

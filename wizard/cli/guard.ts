@@ -2,6 +2,7 @@
 
 import pLimit from 'p-limit';
 import type { ExitCode } from '../errors/errors.js';
+import { trackWork } from '../errors/work.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
@@ -37,12 +38,15 @@ export function runGuarded(
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const mayChange = command.changesDir || command.changesCluster || command.changesLedger;
-  return withSshPool(poolOptions(context, given), async () => {
+  const effects = effectsOf(command, given);
+  const guarded = async (): Promise<ExitCode> => {
     if (given.dryRun !== true && !leavesRootKit.test(command.name)) await ensureRootKit(context);
     if (!mayChange) return run();
     // The guard loads every runtime, which commands that only read do not need.
-    return (await import('../operations/guard.js')).guardChange(context, effectsOf(command, given), run);
-  });
+    return (await import('../operations/guard.js')).guardChange(context, effects, run);
+  };
+  const isChanging = Boolean(effects.changesDir || effects.changesCluster || effects.changesLedger);
+  return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));
 }
 
 /** Commands that do not sign in as root, and `plan`, which changes no file. */

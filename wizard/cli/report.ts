@@ -2,6 +2,7 @@ import { debuglog } from 'node:util';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { formatPlanFinding, type PlanFinding } from '../errors/finding.js';
 import { storeErrorHint } from '../errors/store-hints.js';
+import { isRefusal } from '../errors/work.js';
 import type { Terminal } from './terminal.js';
 
 // Prints all errors, as `error: what happened` followed by `hint: the next step`. Errors of other modules are
@@ -46,7 +47,7 @@ export function reportError(terminal: Terminal, error: unknown): ExitCode {
     terminal.say(hintLine(terminal, 'this is a bug in quorate: please report it with the lines above'));
     return exitCodes.failed;
   }
-  debug('error code %s', error.code);
+  debug('%s %s', isRefusal(error) ? 'refusal' : 'error code', error.code);
   const findings = error.findings ?? [];
   for (const finding of findings.slice(0, findingsMax)) printPlanFinding(terminal, finding);
   if (findings.length > findingsMax) terminal.say(`and ${findings.length - findingsMax} more`);

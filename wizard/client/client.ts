@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { join } from 'node:path';
-import { ChannelPool, type ClientTls, EtcdClient } from '#cluster';
+import { ChannelPool, type ClientTls, ClusterError, connectionFailuresOf, EtcdClient } from '#cluster';
 import { type ClientFiles, readClientFiles } from '#pki';
 import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../dir/admin-files.js';
 import { readAdminLogin } from '../dir/admin-login.js';
@@ -128,3 +128,8 @@ export async function servesKubernetes(client: EtcdClient, signal: AbortSignal):
   const { kvs } = await client.range({ ...range, serializable: true }, { signal });
   return kvs.length > 0;
 }
+
+export const isUnreachable = (error: unknown): error is ClusterError =>
+  error instanceof ClusterError &&
+  ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code) &&
+  !connectionFailuresOf(error).includes('client-rejected');

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
 import { WizardError } from '../errors/errors.js';
+import { beginWork } from '../errors/work.js';
 import type { Member } from '../plan/plan.js';
 import { peerUrl, quorumSize } from '../plan/plan.js';
 import { successfulResults } from '../util/concurrent.js';
@@ -167,7 +168,10 @@ export function addLearner(client: EtcdClient, member: Member, options: RetryOpt
   progress(`adding ${member.name} as a learner`);
   return retryUntil(
     async () => findMemberInfo(await client.memberList({ signal }), member) !== undefined,
-    () => client.memberAdd([peerUrl(member)], true, { signal }),
+    () => {
+      beginWork();
+      return client.memberAdd([peerUrl(member)], true, { signal });
+    },
     options,
   );
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Authority, type Ledger, openAuthority, openLedger } from '#pki';
+import { type Authority, type Ledger, openAuthority, openLedger, pathExists } from '#pki';
 import { requireRevocationRecords } from './compromised-keys.js';
 import { pkiFolder } from './layout.js';
 import { listCaFolders } from './rotation-stage.js';
@@ -52,6 +52,12 @@ export async function withDirAuthority<Result>(
 ): Promise<Result> {
   const authority = await openDirAuthority(opener, folder);
   return work(authority).finally(() => authority.close());
+}
+
+/** Asks for the passphrase now, for a command that signs only after other changes. @throws like `openDirAuthority` */
+export async function unlockCa(opener: AuthorityContext): Promise<void> {
+  if (!(await pathExists(join(opener.dir, pkiFolder)))) return;
+  for (const folder of await listCaFolders(opener.dir)) await (await openDirAuthority(opener, folder)).close();
 }
 
 /**

@@ -20,6 +20,14 @@ export interface Reporter {
   warnOnce(text: string): void;
 }
 
+/**
+ * How a command sees edits of the members that are not applied yet.
+ * - `in-effect`: not at all
+ * - `compared`: it reports them, and works despite a mistaken setting
+ * - `edited`: it applies them
+ */
+export type PlanView = 'in-effect' | 'compared' | 'edited';
+
 /** The context shared by the operations of one command. Each function takes the part that it needs. */
 export interface Session {
   /** DIR, absolute. */
@@ -31,6 +39,8 @@ export interface Session {
   /** Asks for confirmation. Without a terminal, returns true only with `--yes`. */
   readonly confirm: (question: string) => Promise<boolean>;
   readonly report: Reporter;
+  /** By default `in-effect`. */
+  readonly planView?: PlanView | undefined;
 }
 
 const ignore = (): void => {};

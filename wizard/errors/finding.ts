@@ -14,6 +14,7 @@ export interface PlanFinding extends Finding {
   readonly severity: 'error' | 'warning';
   /** For a warning that only the commands which review the whole plan print. */
   readonly isMinor?: true;
+  readonly hasNoEffect?: true;
   readonly file?: string;
   /** From 1. */
   readonly line?: number;
@@ -26,6 +27,12 @@ const of =
 
 export const errorFinding = of('error');
 export const warningFinding = of('warning');
+
+/** @param when `with run: local` */
+export const unusedFieldFinding = (path: PlanPath, when: string): PlanFinding => ({
+  ...warningFinding(path, `has no effect ${when}`),
+  hasNoEffect: true,
+});
 
 /** `members[1].host` */
 export function formatPlanPath(path: PlanPath): string {

@@ -14,6 +14,7 @@ import { planFile } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { beginWork } from '../errors/work.js';
 import { applyWholePlan } from '../operations/apply/scoped/files.js';
 import { findRefusedInputs } from '../operations/edits/inputs.js';
 import { throwRefusals } from '../operations/edits/refusals.js';
@@ -65,8 +66,10 @@ export async function writeFolder(
     // Another command may have written or changed the plan since this one looked for it.
     const found = await findPlan(context);
     const fitted = await fitPlanToCa(dir, chosen);
-    if (found === undefined) await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
-    else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
+    if (found === undefined) {
+      await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
+      beginWork();
+    } else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
     await applyWholePlan(openWorkspace(context, found ?? fitted), {
       passwords,
       reviewRevocations: revocationPrompt(context, { yes: !asks }),

@@ -14,7 +14,7 @@ import {
   text,
   textArgument,
 } from './options.js';
-import type { ClientKit } from './types.js';
+import type { AccessReport, ClientKit } from './types.js';
 
 const checker = new CallChecker((message, hint) => new cluster.ClusterError('invalid-argument', message, { hint }));
 
@@ -131,13 +131,14 @@ function checkCalls(client: cluster.EtcdClient): cluster.EtcdClient {
   return client;
 }
 
-const connectOptions = objectWith<cluster.ConnectOptions & Pick<ClientKit, 'files'>>({
+const connectOptions = objectWith<cluster.ConnectOptions & Pick<ClientKit, 'files'> & AccessReport>({
   endpoints: listOf(text),
   tls: ifGiven(objectWith<cluster.ClientTls>({ ca: optional, cert: optional, key: optional })),
   token: optional,
   sockets: optional,
   onCall: optional,
   files: optional,
+  difference: optional,
 });
 
 /** Creates a client, which connects on the first call. @throws ClusterError `invalid-argument` */

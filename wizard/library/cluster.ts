@@ -3,15 +3,18 @@
 import { join, resolve } from 'node:path';
 import pLimit from 'p-limit';
 import { publicMode, readText, readTextIfPresent, replaceFile } from '#pki';
+import type { AccessDifference } from '../access/access-difference.js';
+import { reportDifference } from '../access/difference.js';
 import { readDirKeyType } from '../dir/key-type.js';
 import { kitFiles, planFile } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
-import type { Session } from '../dir/session.js';
+import type { PlanView, Session } from '../dir/session.js';
 import { exitCodes, WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
 import { applyChanges, planApply } from '../operations/apply/apply.js';
 import { listChanges } from '../operations/apply/changes.js';
 import { stopCluster } from '../operations/apply/scoped/up.js';
+import { watchAccess } from '../operations/credentials/observe.js';
 import { portalUnreachableWarning } from '../operations/credentials/reconcile-report.js';
 import { verifyAllRevocations } from '../operations/credentials/verify.js';
 import type { Change } from '../operations/edits/change.js';
@@ -20,22 +23,23 @@ import { guardChange } from '../operations/guard.js';
 import { observeHealth } from '../operations/health/observe.js';
 import { summarizeHealth } from '../operations/health/summary.js';
 import { explainGrantExpiry } from '../operations/timer/grant-expiry.js';
-import { addUsers, authDisabledWarning, verifyAddedUsers } from '../operations/users/add.js';
-import { describeNewUser, parseApplication } from '../operations/users/new-user.js';
+import { addUsers, verifyAddedUsers } from '../operations/users/add.js';
+import { grantAccess, revokeAccess } from '../operations/users/grant.js';
+import { parseApplication } from '../operations/users/new-user.js';
+import { findDoubtfulPrefixes } from '../operations/users/prefixes.js';
 import { removeUser } from '../operations/users/remove.js';
-import { grantUserPermissions, revokeUserPermissions } from '../operations/users/user-permissions.js';
 import { parsePlan, parsePlanText } from '../plan/parse.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl } from '../plan/plan.js';
 import { printPlan } from '../plan/print.js';
 import { noEndDate, resolveEndDate } from '../plan/until.js';
 import { accessTypes } from '../plan/values.js';
-import { probeMembers } from '../probes/members.js';
 import { requireNoRefutation } from '../probes/verification.js';
 import type { Workspace } from '../workspace.js';
 import { openWorkspace } from '../workspace.js';
 import { readWorkspace, withChange, withSession } from './session.js';
 import type {
+  AccessReport,
   AddUserOptions,
   ClientKit,
   Cluster,
@@ -65,10 +69,11 @@ async function readChanges(workspace: Workspace): Promise<readonly Change[]> {
 async function applyAll(workspace: Workspace): ReturnType<Cluster['apply']> {
   const planned = await planApply(workspace);
   for (const { warning } of planned.changes) if (warning !== undefined) workspace.report.warnOnce(warning);
+  const compare = await watchAccess(workspace);
   const left = await applyChanges(workspace, planned);
   const revocations = await verifyAllRevocations(workspace);
   requireNoRefutation(workspace.report, [...revocations, ...(planned.unverified ?? [])]);
-  return { applied: planned.changes.filter(isAutomatic), left };
+  return { applied: planned.changes.filter(isAutomatic), left, ...reportOf(workspace, await compare()) };
 }
 
 const notRunning = (what: string, reason: string): WizardError =>
@@ -76,57 +81,73 @@ const notRunning = (what: string, reason: string): WizardError =>
     hint: 'start the cluster with apply(), then repeat this call',
   });
 
-const permissionsOf = (options: PrefixOptions): readonly PlanPermission[] =>
-  accessTypes.flatMap((access) => (options[access] ?? []).map((prefix) => ({ access, prefix })));
+function permissionsOf({ report }: Session, options: PrefixOptions): readonly PlanPermission[] {
+  const permissions = accessTypes.flatMap((access) => (options[access] ?? []).map((prefix) => ({ access, prefix })));
+  for (const doubt of findDoubtfulPrefixes(permissions)) report.warn(doubt);
+  return permissions;
+}
+
+/** Gives `onWarning` what a command would warn of. */
+function reportOf({ report }: Session, difference: readonly AccessDifference[]): AccessReport {
+  reportDifference(report, difference);
+  return { difference };
+}
 
 async function changePrefixes(
   workspace: Workspace,
   verb: 'grant' | 'revoke',
   user: string,
   options: GrantOptions,
-): Promise<void> {
+): Promise<AccessReport> {
   const { report, engine } = workspace;
-  const permissions = permissionsOf(options);
+  const permissions = permissionsOf(workspace, options);
   if (permissions.length === 0) throw usageError(`${verb}: no prefix is given`, 'set read, write or readwrite');
   const until = resolveEndDate('until', options.until, workspace.now());
-  const change = verb === 'grant' ? grantUserPermissions : revokeUserPermissions;
-  const probe = await change(workspace, { user, permissions, until });
-  requireNoRefutation(report, await probeMembers(workspace, [probe]));
+  const request = { user, roles: [], permissions, until };
+  const { difference, verifications } = await (verb === 'grant'
+    ? grantAccess(workspace, request, options.until === noEndDate)
+    : revokeAccess(workspace, request));
+  requireNoRefutation(report, verifications);
   if (until !== undefined) await explainGrantExpiry(workspace);
   if (verb === 'revoke' && !engine.closesRevokedConnections)
     report.warn(`open watches of ${user} continue until the members restart`);
+  return reportOf(workspace, difference);
 }
 
-async function createUser(workspace: Workspace, name: string, options: AddUserOptions): Promise<ClientKit> {
+async function createUser(
+  workspace: Workspace,
+  name: string,
+  options: AddUserOptions,
+): Promise<ClientKit & AccessReport> {
   const { dir, report } = workspace;
   const { roles = [] } = options;
-  const permissions = permissionsOf(options);
+  const permissions = permissionsOf(workspace, options);
   const application = parseApplication(options.application);
   if ((options.roles ?? permissions[0] ?? application) === undefined)
     throw usageError('addUser: the option "roles" is missing', 'give roles, prefixes or an application');
   const until = resolveEndDate('until', options.until, workspace.now());
   const request = { name, roles, permissions, application, until, isPermanent: options.until === noEndDate };
-  const { user, newRole } = await describeNewUser(workspace, request);
-  const added = await addUsers(workspace, [user], newRole);
-  const [{ plan, store }] = added;
-  if (!store.reached) throw notRunning(`${name} is not in the store yet`, store.reason);
-  requireNoRefutation(report, await verifyAddedUsers(workspace, added));
-  if (!store.authIsOn) report.warn(authDisabledWarning(name));
+  const added = await addUsers(workspace, request);
+  const { plan } = added.workspace;
+  if (added.after.unreachable !== undefined)
+    throw notRunning(`${name} is not in the store yet`, added.after.unreachable);
+  requireNoRefutation(report, await verifyAddedUsers(added));
   if (until !== undefined) await explainGrantExpiry(openWorkspace(workspace, plan));
   const kit = kitFiles(name);
   const files = { ca: join(dir, kit.ca), cert: join(dir, kit.certificate), key: join(dir, kit.key) };
   const tls = { ca: await readText(files.ca), cert: await readText(files.cert), key: await readText(files.key) };
-  return { endpoints: plan.members.map(clientUrl), files, tls };
+  return { endpoints: plan.members.map(clientUrl), files, tls, ...reportOf(workspace, added.difference) };
 }
 
-async function dropUser(workspace: Workspace, name: string): Promise<void> {
+async function dropUser(workspace: Workspace, name: string): Promise<AccessReport> {
   const { report } = workspace;
-  const { store, complete, verifications, uploadFailure, watchesEnded } = await removeUser(workspace, name);
+  const { difference, store, complete, verifications, uploadFailure, watchesEnded } = await removeUser(workspace, name);
   if (typeof store !== 'string') throw notRunning(`${name} is still in the store`, store.unreachable);
   if (!complete) report.warn(portalUnreachableWarning());
   if (store === 'removed' && !watchesEnded) report.warn(`open watches of ${name} continue until the members restart`);
   if (uploadFailure !== undefined) throw uploadFailure;
   requireNoRefutation(report, verifications);
+  return reportOf(workspace, difference);
 }
 
 async function readStatus(workspace: Workspace): Promise<ClusterStatus> {
@@ -147,25 +168,31 @@ export async function createCluster(given: OpenClusterOptions): Promise<Cluster>
     if (given.plan !== undefined) await writePlan(session, given.plan);
     await readWorkspace(session);
   });
-  const read = <Result>(call: OperationOptions, work: (workspace: Workspace) => Promise<Result>): Promise<Result> =>
-    withSession(options, call, async (session) => work(await readWorkspace(session)));
+  const read = <Result>(
+    planView: PlanView,
+    call: OperationOptions,
+    work: (workspace: Workspace) => Promise<Result>,
+  ): Promise<Result> =>
+    withSession(options, call, async (session) => work(await readWorkspace({ ...session, planView })));
   // Concurrent calls would otherwise time out waiting for DIR's lock.
   const inTurn = pLimit(1);
   const change = <Result>(
     name: string,
     call: OperationOptions,
     work: (workspace: Workspace) => Promise<Result>,
-  ): Promise<Result> => inTurn(() => withSession(options, call, (session) => withChange(session, name, work)));
+    planView?: PlanView,
+  ): Promise<Result> =>
+    inTurn(() => withSession(options, call, (session) => withChange({ ...session, planView }, name, work)));
   return {
-    changes: (call = {}) => read(call, readChanges),
-    apply: (call = {}) => change('apply', call, applyAll),
+    changes: (call = {}) => read('edited', call, readChanges),
+    apply: (call = {}) => change('apply', call, applyAll, 'edited'),
     addUser: (name, call = {}) => change('user add', call, (workspace) => createUser(workspace, name, call)),
     grant: (name, call = {}) =>
       change('user grant', call, (workspace) => changePrefixes(workspace, 'grant', name, call)),
     revoke: (name, call = {}) =>
       change('user revoke', call, (workspace) => changePrefixes(workspace, 'revoke', name, call)),
     removeUser: (name, call = {}) => change('user remove', call, (workspace) => dropUser(workspace, name)),
-    status: (call = {}) => read(call, readStatus),
+    status: (call = {}) => read('compared', call, readStatus),
     stop: () => inTurn(() => withSession({ dir: options.dir }, {}, stopLocalProcesses)),
   };
 }

@@ -7,9 +7,10 @@ import type { PassphraseSource } from '../dir/authority.js';
 import { planFile } from '../dir/layout.js';
 import type { Reporter, Session } from '../dir/session.js';
 import { silentReporter } from '../dir/session.js';
-import { exitCodes, WizardError } from '../errors/errors.js';
+import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { withDir } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
+import { trackWork } from '../errors/work.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { allowTunnels } from '../runtime/runtimes.js';
@@ -76,10 +77,11 @@ export async function withChange<Result>(
   work: (workspace: Workspace) => Promise<Result>,
 ): Promise<Result> {
   let outcome: { readonly result: Result } | undefined;
-  await guardChange(session, { name, changesDir: true }, async () => {
+  const run = async (): Promise<ExitCode> => {
     outcome = { result: await work(await readWorkspace(session)) };
     return exitCodes.done;
-  });
+  };
+  await trackWork(true, () => guardChange(session, { name, changesDir: true }, run));
   assert(outcome, 'the guard runs the operation or throws');
   return outcome.result;
 }

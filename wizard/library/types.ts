@@ -1,5 +1,6 @@
 // The public types of `openCluster`. Their declarations ship with the package, so they refer to no internal type.
 
+import type { AccessDifference } from '../access/access-difference.js';
 import type { Change } from '../operations/edits/change.js';
 
 export interface OperationOptions {
@@ -46,6 +47,11 @@ export interface ClientKit {
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string };
 }
 
+export interface AccessReport {
+  /** What users have gained and lost, read from the store. Empty if no access has changed. */
+  readonly difference: readonly AccessDifference[];
+}
+
 /** A part of what `quorate status --json` prints. */
 export interface ClusterStatus {
   readonly healthy: boolean;
@@ -68,15 +74,17 @@ export interface Cluster {
   /** Like `quorate plan --live`: empty if the running cluster matches the plan. */
   changes(options?: OperationOptions): Promise<readonly Change[]>;
   /** Like `quorate apply --live --yes`. `left` has the changes that Quorate can't make. */
-  apply(options?: OperationOptions): Promise<{ readonly applied: readonly Change[]; readonly left: readonly Change[] }>;
+  apply(
+    options?: OperationOptions,
+  ): Promise<AccessReport & { readonly applied: readonly Change[]; readonly left: readonly Change[] }>;
   /** Adds the user to the plan and the store. For a user who has these roles already, it returns the existing kit. */
-  addUser(name: string, options: AddUserOptions): Promise<ClientKit>;
+  addUser(name: string, options: AddUserOptions): Promise<ClientKit & AccessReport>;
   /** Like `quorate user grant` with prefixes. No other user's access changes. */
-  grant(name: string, options: GrantOptions): Promise<void>;
+  grant(name: string, options: GrantOptions): Promise<AccessReport>;
   /** Like `quorate user revoke` with prefixes. */
-  revoke(name: string, options: PrefixOptions): Promise<void>;
+  revoke(name: string, options: PrefixOptions): Promise<AccessReport>;
   /** Revokes the user's certificates, and deletes the user from the store and the plan. */
-  removeUser(name: string, options?: OperationOptions): Promise<void>;
+  removeUser(name: string, options?: OperationOptions): Promise<AccessReport>;
   status(options?: OperationOptions): Promise<ClusterStatus>;
   /** Stops the members on this machine, even after an abort. Their data is kept. */
   stop(): Promise<void>;

@@ -3,19 +3,17 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readTextIfPresent } from '#pki';
 import { updateBundles } from '../artifacts/bundles.js';
-import { readDirKeyType } from '../dir/key-type.js';
 import { planFile } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
+import { draftPlan, noEdit, type PlanReader } from '../dir/plan-store.js';
 import type { Session } from '../dir/session.js';
 import { migrateState } from '../dir/state.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
-import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import type { GuardOptions } from '../runtime/runtime.js';
 import { allowTunnels, runtimeFor } from '../runtime/runtimes.js';
-import { openWorkspace } from '../workspace.js';
+import { openWorkspace, viewPlan } from '../workspace.js';
 import { uploadCertificates } from './deliver-certificates.js';
 import { refuseRenamedCluster } from './edits/refusals.js';
 import { deliverBundles, readBundleState } from './kubernetes/bundles.js';
@@ -32,13 +30,9 @@ export interface ChangeEffects {
 }
 
 /** Undefined for a missing or invalid plan, which the command reports if it needs one. */
-export async function validPlan(dir: string): Promise<Plan | undefined> {
-  const path = join(dir, planFile);
-  try {
-    return parsePlanText((await readTextIfPresent(path)) ?? '', path, await readDirKeyType(dir)).plan;
-  } catch {
-    return undefined;
-  }
+export async function validPlan(reader: PlanReader): Promise<Plan | undefined> {
+  const draft = await draftPlan(reader, noEdit).catch(() => undefined);
+  return draft && viewPlan(reader, draft.plan);
 }
 
 /** Set while a command runs whose DIR was checked. The wizard may run another one within it. */
@@ -50,7 +44,7 @@ async function fromCurrentDir(
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const { dir, signal, report } = session;
-  const plan = await validPlan(dir);
+  const plan = await validPlan(session);
   if (plan === undefined || checked.getStore()) return run();
   allowTunnels(plan, dir);
   const hosts = effects.hosts ?? 'check';
@@ -60,7 +54,7 @@ async function fromCurrentDir(
     hosts,
     replaceCa: effects.replaceCa === true,
     warn: (text: string) => report.warn(text),
-    readPlan: () => validPlan(dir),
+    readPlan: () => validPlan(session),
   };
   const guarded = (): Promise<ExitCode> =>
     runtimeFor(plan).driver.guard(options, async () => {
@@ -95,13 +89,13 @@ export async function guardChange(
   const { dir, signal } = session;
   // Also after a failure: a revocation may have been recorded.
   const updateFiles = async (): Promise<void> => {
-    const plan = await validPlan(dir);
+    const plan = await validPlan(session);
     if (plan !== undefined && effects.dryRun !== true) await updateBundles(plan, dir);
   };
   const runAndUpload = async (): Promise<ExitCode> => {
     const before = await readBundleState(dir);
     const code = await run().finally(updateFiles);
-    const plan = await validPlan(dir);
+    const plan = await validPlan(session);
     if (plan === undefined || effects.hosts !== undefined) return code;
     const workspace = openWorkspace(session, plan);
     if (code === exitCodes.done) await uploadCertificates(workspace);
@@ -111,6 +105,6 @@ export async function guardChange(
   // Without a plan there is nothing to protect, and the command says so.
   if (effects.changesDir && existsSync(join(dir, planFile)))
     return withLock(dir, { command: effects.name, signal }, () => fromCurrentDir(session, effects, runAndUpload));
-  const isShared = effects.changesLedger === true && (await validPlan(dir))?.admins !== undefined;
+  const isShared = effects.changesLedger === true && (await validPlan(session))?.admins !== undefined;
   return isShared || effects.changesCluster || effects.changesDir ? fromCurrentDir(session, effects, run) : run();
 }

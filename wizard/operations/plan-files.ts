@@ -9,6 +9,7 @@ import { synchronizePortal } from '../access/records/synchronize.js';
 import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
 import { applyArtifacts } from '../artifacts/apply.js';
 import { artifactTitle } from '../artifacts/kinds.js';
+import { writesPortal } from '../artifacts/scope.js';
 import { pkiFolder, portalFiles, portalFolder } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
 import { command } from '../errors/hints.js';
@@ -30,7 +31,7 @@ const rootAside = (dir: string): string =>
 export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
   steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
 
-export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>> {
+export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'scope'>> {
   /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
   readonly revoke?: readonly string[];
   /** Whether those users are deleted from the store too. */
@@ -65,13 +66,15 @@ export async function applyPlanFiles(
   const { plan: given, report, dir, signal, now, passphrases } = before;
   try {
     const steps = await withLock(dir, { signal }, async () => {
-      const plan = await markAddedMembers(before);
+      const { scope } = options;
+      const plan = scope === undefined ? await markAddedMembers(before) : given;
       const workspace = openWorkspace(before, plan);
       const contact = await readPortalTarget(plan, dir);
-      await migratePortalKeys(plan, dir);
+      const hasPortalFiles = await writesPortal(plan, dir, scope);
+      if (hasPortalFiles) await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
       if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
-      await revokeMissingUsers(workspace, revoke ?? options.users ?? [], deletesUsers);
+      await revokeMissingUsers(workspace, revoke ?? [], deletesUsers);
       await warnOfMissingUsers(workspace);
       const taken = await applyArtifacts({
         plan,
@@ -84,12 +87,12 @@ export async function applyPlanFiles(
         say: report.say,
         async beforeWriting() {
           await recordPlannedUsers(workspace, now());
-          await recordSettingsChanges(workspace);
+          if (scope === undefined) await recordSettingsChanges(workspace);
         },
         progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
       await recordDeclaredAccess(dir, plan.access);
-      await warnOfStrandedKits(workspace, contact);
+      if (hasPortalFiles) await warnOfStrandedKits(workspace, contact);
       return taken;
     });
     if (createsAuthority(steps)) {

@@ -25,15 +25,24 @@ import { parseYaml, readYaml, readYamlValue } from './yaml-text.js';
 type NewUser = Pick<User, 'name' | 'roles'> & Partial<User>;
 type Path = readonly [string, ...string[]];
 
+const userEntry = ({ name, roles, until = {}, password, ...optional }: NewUser) => ({
+  name,
+  roles,
+  ...(Object.keys(until).length > 0 && { until }),
+  ...(password === true && { password }),
+  ...optional,
+});
+
 /** @throws WizardError `answer-refused` */
-export function withUser(text: string, { name, roles, until, password, ...optional }: NewUser): string {
-  return withItem(text, ['access', 'users'], {
-    name,
-    roles,
-    ...(until === undefined ? {} : { until }),
-    ...(password === true ? { password } : {}),
-    ...optional,
-  });
+export const withUser = (text: string, user: NewUser): string => withUsers(text, [user]);
+
+/** Parses the text a few times, however many users there are. @throws WizardError `answer-refused` */
+export function withUsers(text: string, users: readonly NewUser[]): string {
+  const [first, ...others] = users.map(userEntry);
+  if (first === undefined) return text;
+  // The first one may have to start the list.
+  const started = withItem(text, ['access', 'users'], first);
+  return others.length === 0 ? started : withItem(started, ['access', 'users'], ...others);
 }
 
 /** @throws WizardError `answer-refused` */
@@ -135,7 +144,7 @@ export const withLogin = (text: string, name: string, login: Pick<User, 'passwor
   withFields(text, ['access', 'users'], name, login);
 
 /** @throws WizardError `answer-refused` */
-export const withUserFields = (text: string, name: string, fields: Partial<User>): string =>
+export const withUserFields = (text: string, name: string, fields: Readonly<Record<string, unknown>>): string =>
   withFields(text, ['access', 'users'], name, fields);
 
 /** Sets fields of an entry. Undefined deletes one. */
@@ -198,20 +207,21 @@ function reprinted(text: string, path: readonly string[], changes: readonly [str
   }
 }
 
-function withItem<Item extends { readonly name: string }>(text: string, path: Path, item: Item): string {
-  const entry = formatListItem(text, item);
+function withItem<Item extends { readonly name: string }>(text: string, path: Path, ...added: readonly Item[]): string {
+  const entries = added.map((item) => formatListItem(text, item));
+  const entry = entries.join(', ');
   const ways = [
     ...blockListEnds(text, path.at(-1) ?? '').map(
       ({ at, dash }) =>
         () =>
-          text.slice(0, at) + dash + entry + text.slice(at),
+          text.slice(0, at) + dash + entries.join(dash) + text.slice(at),
     ),
     () => appendFlowItem(text, listAt(readYaml(text).document, path), entry),
     () => startBlockList(text, path, entry),
-    () => withField(text, path, [item]),
+    () => withField(text, path, added),
   ];
-  const wanted = changed(readYamlValue(text), path, (items) => [...items, item]);
-  return firstRight(ways, wanted, `can't add ${item.name} to the plan`);
+  const wanted = changed(readYamlValue(text), path, (items) => [...items, ...added]);
+  return firstRight(ways, wanted, `can't add ${added[0]?.name} to the plan`);
 }
 
 function withoutItem(text: string, path: Path, name: string): string {

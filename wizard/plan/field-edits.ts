@@ -5,6 +5,7 @@ import { usageError } from '../errors/usage.js';
 import { quoteValue } from '../util/format.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { entrySchema, everyEntry, type FieldSchema, findField, formatFieldPath } from './field-paths.js';
+import type { ParsedPlan } from './parse.js';
 import { planSchema } from './schema.js';
 import { readYaml } from './yaml-text.js';
 
@@ -56,11 +57,15 @@ const assignmentSeparator = new RegExp(`,(?=(?:${Object.keys(planSchema.shape).j
 /** As in Helm, commas separate assignments. Values contain commas too, so a section of the plan has to follow. */
 export const splitAssignments = (text: string): readonly string[] => text.split(assignmentSeparator);
 
+const selects = (step: unknown, item: unknown, at: number): boolean =>
+  [everyEntry, at, valueAt(item, 'name')].includes(step);
+
 function editList(list: readonly unknown[], edit: FieldEdit, depth: number): readonly unknown[] {
   const step = edit.path[depth];
   if (step === list.length && edit.value !== null) return [...list, editValue(undefined, edit, depth + 1)];
-  const isSelected = (item: unknown, at: number): boolean => [everyEntry, at, valueAt(item, 'name')].includes(step);
-  if (step !== everyEntry && !list.some(isSelected)) {
+  const isSelected = (item: unknown, at: number): boolean => selects(step, item, at);
+  // Deleting a field of every entry needs none.
+  if (!list.some(isSelected) && !(step === everyEntry && edit.value === null)) {
     const entries = list.map((item, at) => valueAt(item, 'name') ?? at).join(', ');
     throw usageError(
       `${formatFieldPath(edit.path.slice(0, depth))} has no entry ${quoteValue(step)}`,
@@ -95,3 +100,20 @@ export function editedValue(edits: readonly FieldEdit[], ...path: readonly strin
 
 export const formatFieldEdit = ({ path, value }: FieldEdit): string =>
   `${formatFieldPath(path)}=${typeof value === 'string' ? value : JSON.stringify(value)}`;
+
+function valuesAt(present: unknown, [step, ...rest]: PlanPath): readonly unknown[] {
+  if (step === undefined) return [present];
+  if (!Array.isArray(present)) return valuesAt(valueAt(present, String(step)), rest);
+  return present.filter((item, at) => selects(step, item, at)).flatMap((item) => valuesAt(item, rest));
+}
+
+/** What the plan has in the edited fields, without those that have no effect there. */
+export function resultingEdits({ plan, warnings }: ParsedPlan, edits: readonly FieldEdit[]): readonly FieldEdit[] {
+  const unused = warnings.filter(({ hasNoEffect }) => hasNoEffect);
+  // A warning has an entry's position, where an edit may have its name.
+  const isBelow = (path: PlanPath, above: PlanPath): boolean =>
+    above.every((step, at) => typeof step === 'number' || step === path[at]);
+  return edits
+    .filter(({ path }) => !unused.some((warning) => isBelow(path, warning.path)))
+    .flatMap(({ path }) => valuesAt(plan, path).map((value) => ({ path, value: value ?? null })));
+}

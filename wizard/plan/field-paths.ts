@@ -95,13 +95,19 @@ function findNearestPath({ path, schema, unknown }: Field, corrections = maxCorr
   const [step, ...rest] = unknown;
   if (step === undefined) return path;
   if (corrections === 0) return undefined;
-  const homes = [pathsBelow(schema, path.map(String)), pathsBelow(rootSchema(), [])];
+  // A field of another list's entries means something else, however similar its name is.
+  const isNear = (each: readonly string[]): boolean => each.lastIndexOf(everyEntry) <= path.length;
+  const homes = [
+    pathsBelow(schema, path.map(String)).filter(isNear),
+    pathsBelow(rootSchema(), []).filter((each) => !each.includes(everyEntry)),
+  ];
   for (const paths of homes) {
     const home = findByName(camelCase(step), paths);
     const nearest = home && findNearestPath(follow([...home, ...rest]), corrections - 1);
     if (nearest !== undefined) return nearest;
   }
-  const name = findClosestMatch(rest.at(-1) ?? step, shortNames);
+  const mayBeSetting = path.length === 0 || ['cluster', 'members'].includes(String(path[0]));
+  const name = mayBeSetting ? findClosestMatch(rest.at(-1) ?? step, shortNames) : undefined;
   return name === undefined ? undefined : expandName(name);
 }
 

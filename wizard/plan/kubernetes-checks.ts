@@ -1,5 +1,5 @@
 import { WizardError } from '../errors/errors.js';
-import { errorFinding, type PlanFinding, warningFinding } from '../errors/finding.js';
+import { errorFinding, type PlanFinding, unusedFieldFinding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
 import { quoteValue } from '../util/format.js';
 import { podMember } from './kubernetes-schema.js';
@@ -53,7 +53,7 @@ const unusedFields: PlanCheck = ({ run, clusterFields }) =>
   Object.entries<readonly string[]>(runModesOf)
     .filter(([field, modes]) => run !== undefined && clusterFields.includes(field) && !modes.includes(run))
     .map(([field, modes]) =>
-      warningFinding(['cluster', field], `has no effect with run: ${run}, only with run: ${modes.join(' or ')}`),
+      unusedFieldFinding(['cluster', field], `with run: ${run}, only with run: ${modes.join(' or ')}`),
     );
 
 export const kubernetesChecks: readonly PlanCheck[] = [statefulSetMembers, unusedFields];
@@ -62,7 +62,7 @@ export const kubernetesChecks: readonly PlanCheck[] = [statefulSetMembers, unuse
 export function requireRemovablePod({ cluster, members }: Plan, name: string): void {
   const last = `${cluster.name}-${members.length - 1}`;
   if (cluster.run !== 'statefulset' || name === last || !members.some((each) => each.name === name)) return;
-  throw new WizardError('plan-refused', `a StatefulSet can only remove its last pod, ${last}; nothing was changed`, {
+  throw new WizardError('plan-refused', `a StatefulSet can only remove its last pod, ${last}`, {
     hint: `${command('member remove', last)} shrinks the cluster; ${command('member replace', name)} gives ${name} a new volume`,
   });
 }

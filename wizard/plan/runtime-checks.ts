@@ -1,7 +1,13 @@
 // Checks `systemd`, `pod` and `etcdVersion` against the engine and the run mode.
 
 import { directiveValues, type UnitDirectives } from '#templates';
-import { errorFinding, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
+import {
+  errorFinding,
+  type PlanFinding,
+  type PlanPath,
+  unusedFieldFinding,
+  warningFinding,
+} from '../errors/finding.js';
 import { valueAt } from '../util/input.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import { parseQuantity } from './pod-schema.js';
@@ -43,7 +49,7 @@ function checkUnits({ run, engine, systemd, members }: PlanParts): PlanFinding[]
     value.systemd === undefined ? [] : [{ path: [...path, 'systemd'], directives: value.systemd }],
   );
   if (run !== undefined && run !== 'systemd')
-    return ofMembers.map(({ path }) => warningFinding(path, `has no effect with run: ${run}, only with run: systemd`));
+    return ofMembers.map(({ path }) => unusedFieldFinding(path, `with run: ${run}, only with run: systemd`));
   return [{ path: ['cluster', 'systemd'], directives: systemd ?? {} }, ...ofMembers].flatMap(({ path, directives }) => [
     ...checkRecentDirectives(directives, path),
     ...(engine === 'included' ? checkIncludedStore(directives, path) : []),
@@ -77,7 +83,7 @@ function checkSelector({ run, pod }: PlanParts): PlanFinding[] {
 function checkEtcdVersion({ run, engine, image, etcdVersion }: PlanParts): PlanFinding[] {
   if (etcdVersion === undefined) return [];
   const path = ['cluster', 'etcdVersion'];
-  if (engine === 'included') return [warningFinding(path, 'has no effect with engine: included')];
+  if (engine === 'included') return [unusedFieldFinding(path, 'with engine: included')];
   if (run !== 'static-pod' && run !== 'statefulset') return [];
   if (image !== undefined) return [errorFinding(path, 'cluster.image chooses the version too', 'remove one of them')];
   const lacksProbes = /^3\.(4\.\d+|5\.(\d|10))$/.test(etcdVersion);

@@ -2,7 +2,14 @@
 
 import { dirname } from 'node:path/posix';
 import { checkSettings, describeSetting, flagNames } from '#cluster/settings';
-import { errorFinding, type Finding, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
+import {
+  errorFinding,
+  type Finding,
+  type PlanFinding,
+  type PlanPath,
+  unusedFieldFinding,
+  warningFinding,
+} from '../errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
 import { noWalFolderHint } from './absent-fields.js';
@@ -106,9 +113,7 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placem
         : { what: 'is empty, or has a control character' });
     if (finding !== undefined) return [errorFinding([...path, name], finding.what, finding.hint)];
     const reason = engine === 'included' ? describeSetting(name)?.ignoredBecause : undefined;
-    return reason === undefined
-      ? []
-      : [warningFinding([...path, name], `has no effect with engine: included: ${reason}`)];
+    return reason === undefined ? [] : [unusedFieldFinding([...path, name], `with engine: included: ${reason}`)];
   });
   const problemsOf = (settings: Settings) => {
     const valid = Object.entries(settings).filter(([name]) => nameFinding(name, engine) === undefined);
@@ -203,6 +208,6 @@ function limitedTlsVersions({ pki, settings, members }: PlanParts): PlanFinding[
 
 function unusedInstance({ run, instance }: PlanParts): PlanFinding[] {
   return instance !== undefined && run !== undefined && run !== 'systemd' && run !== 'static-pod'
-    ? [warningFinding(['cluster', 'instance'], `has no effect with run: ${run}`)]
+    ? [unusedFieldFinding(['cluster', 'instance'], `with run: ${run}`)]
     : [];
 }

@@ -2,6 +2,7 @@ import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } fro
 import type { z } from 'zod';
 import { WizardError } from '../errors/errors.js';
 import type { PlanFinding, PlanPath } from '../errors/finding.js';
+import { errorFinding } from '../errors/finding.js';
 import { pluralize } from '../util/format.js';
 import { planSchema } from './schema.js';
 import { schemaFindings } from './schema-findings.js';
@@ -72,7 +73,7 @@ const byLine = (a: PlanFinding, b: PlanFinding): number =>
 
 export function invalidPlanError(file: string, findings: readonly PlanFinding[]): WizardError {
   const errors = findings.filter(({ severity }) => severity === 'error').length;
-  const hint = 'fix the file and run the command again; nothing was changed';
+  const hint = 'fix the file and run the command again';
   return new WizardError('plan-refused', `${pluralize(errors, 'mistake')} in ${file}`, { findings, hint });
 }
 
@@ -102,6 +103,8 @@ export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more:
 /** Parsing takes a second per half megabyte. Checking this much first rejects most non-plan files within 0.1 s. */
 const headLength = 8 * 1024;
 
+/** Parsing with positions takes some 300 bytes of memory for each byte. */
+const maxPlanBytes = 4 * 1024 ** 2;
 /** More errors than truncating a valid plan can cause. */
 const manyMistakes = 50;
 
@@ -127,6 +130,8 @@ export function readPlanSource(text: string, file: string): PlanSource {
     const mistakes = [...head.broken, ...earlyMistakes(head)];
     if (mistakes.length > 0) throw invalidPlanError(file, mistakes);
   }
+  if (Buffer.byteLength(text) > maxPlanBytes)
+    throw invalidPlanError(file, [{ ...errorFinding([], `is larger than ${maxPlanBytes / 1024 ** 2} MB`), file }]);
   let source: PlanSource | undefined;
   const withPositions = (): PlanSource => (source ??= sourceFromYaml(readYaml(text), file));
   const value = readYamlValue(text);

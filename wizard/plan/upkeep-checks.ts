@@ -1,4 +1,4 @@
-import { errorFinding, warningFinding } from '../errors/finding.js';
+import { errorFinding, unusedFieldFinding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
 import type { PlanCheck } from './parts.js';
 
@@ -18,9 +18,7 @@ const encryption: PlanCheck = ({ upkeep, hasAdmins }) => {
         'add admins: [{ name: NAME, key: age1… }]',
       ),
     ];
-  return upkeep.backups.command === undefined
-    ? [warningFinding(path, 'has no effect without upkeep.backups.command')]
-    : [];
+  return upkeep.backups.command === undefined ? [unusedFieldFinding(path, 'without upkeep.backups.command')] : [];
 };
 
 export const upkeepChecks: readonly PlanCheck[] = [onHosts, encryption];

@@ -8,7 +8,7 @@ import { command } from '../errors/hints.js';
 import type { Invitee } from '../operations/users/invitees.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { userNameRule } from '../plan/rules.js';
-import { expiryRule, parseExpiry } from '../plan/until.js';
+import { expiryRule, noEndDate, parseDuration, parseExpiry, resolveEndDate } from '../plan/until.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
 import { mayBeFutureDate } from './spreadsheet-dates.js';
@@ -189,6 +189,13 @@ function spellingMistake(name: string, spellings: ReadonlyMap<string, string>): 
   return other === name ? undefined : `${name} differs from the user ${other} only in case or similar letters`;
 }
 
+/** Takes what `--until` takes, and dates that begin with the year, as spreadsheets write them. */
+function endDateIn(cell: string | undefined, now: Date): string | undefined {
+  if (cell === undefined || cell === noEndDate) return undefined;
+  if (parseDuration(cell) > 0) return resolveEndDate('until', cell, now);
+  return cell.replace(/^(\d{4})[-/](\d\d)[-/](\d\d)( 00:00(:00)?)?$/, '$1-$2-$3');
+}
+
 function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {
   if (earlier.has(name)) return `${name} is listed twice`;
   const finding = userNameRule(name);
@@ -207,7 +214,7 @@ export async function readInvitees(
     new WizardError('files-refused', `${path} ${what}`, { path, hint });
   const bytes = await readBytes(path, maxBytes);
   if (bytes.toString('hex', 0, 4) === '504b0304') throw refused('is a workbook', 'save it as CSV');
-  if (bytes.length > maxBytes) throw refused('is too large', 'split it');
+  if (bytes.length > maxBytes) throw refused('is too large: the limit is 1 MB', 'split it');
   let table: Table;
   try {
     table = readTable(textOf(bytes, path));
@@ -228,7 +235,7 @@ export async function readInvitees(
     const invitee = {
       name: record[columns.name] ?? '',
       roles: roles.length > 0 ? roles : defaults.roles,
-      until: record[columns.until] || defaults.until,
+      until: endDateIn(record[columns.until] || defaults.until, now),
     };
     const mistake =
       mistakeOf(invitee, names, now) ??
@@ -252,7 +259,7 @@ export async function readInvitees(
     );
   if (ignored.length > 0)
     warn(
-      `ignored in ${path}: ${ignored.join(', ')}; the user names are from ${describeColumn(table.heading, columns.name)}`,
+      `ignored in ${path}: ${ignored.slice(0, maxMistakesShown).join(', ')}; the user names are from ${describeColumn(table.heading, columns.name)}`,
     );
   return invitees;
 }

@@ -13,6 +13,7 @@ import { deleteRestoredData, markReplacingData } from '../dir/staged-data.js';
 import { recordRestoredData } from '../engine/restored-data.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { beginWork } from '../errors/work.js';
 import type { Member } from '../plan/plan.js';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -61,6 +62,7 @@ export class RolloutExecutor {
     const { signal, report } = this.#workspace;
     for (const phase of phases) {
       signal.throwIfAborted();
+      beginWork();
       // A release that fails its test leaves the hosts as they were.
       if (phase[0]?.kind !== 'stage-release') await this.#begin();
       report.progress(progressText(phase));

@@ -48,7 +48,10 @@ export const ownAccessOperations = {
       when(isCurrent(model), combine(usersWhere(model, (user) => user.role !== 'root' && user.owner !== 'sso'))),
     next: (model) => ({ ...model, copy: 'old' }),
     async run(world, [name = '']) {
+      // An edit that `apply` would refuse does not concern this command.
+      await world.operator.editPlan(({ cluster }) => void Object.assign(cluster, { name: 'renamed' }));
       await world.operator.complete(['user', 'grant', name, '--read', '/own/', '--yes']);
+      await world.operator.editPlan(({ cluster }) => void Object.assign(cluster, { name: 'demo' }));
       await expectReaders(world, '/own/key', [name]);
       await world.saveSnapshot();
       await world.operator.complete(['user', 'revoke', name, '--read', '/own/', '--yes']);

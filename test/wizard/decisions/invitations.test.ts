@@ -8,13 +8,26 @@ import type { Options } from '../../../wizard/cli/catalogue/options.js';
 import { chooseInvitees } from '../../../wizard/cli/commands/portal/invitees.js';
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
 import { recordAdoptedMembers } from '../../../wizard/dir/adoption.js';
-import { previewPlanEdit } from '../../../wizard/dir/plan-store.js';
-import { checkInvitees } from '../../../wizard/operations/users/invitees.js';
+import { draftPlan } from '../../../wizard/dir/plan-store.js';
+import { planEditOf } from '../../../wizard/operations/users/decision.js';
+import { invalidUserError } from '../../../wizard/operations/users/refusals.js';
 import type { Plan, Role } from '../../../wizard/plan/plan.js';
-import { addPortal, invite, parseLinkLifetime } from '../../../wizard/portal/invite.js';
+import { invite, parseLinkLifetime, planInvitations } from '../../../wizard/portal/invite.js';
+import { addPortal } from '../../../wizard/portal/placement.js';
+import { reopenWorkspace } from '../../../wizard/workspace.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
-import { createContext, createPlan, membersAt, prepareDir, readPlan, run, startStore, writePlan } from './fixtures.js';
+import {
+  createContext,
+  createPlan,
+  membersAt,
+  prepareDir,
+  readPlan,
+  run,
+  startStore,
+  writeDir,
+  writePlan,
+} from './fixtures.js';
 
 const role = (name: string, prefix: string): Role => ({ name, permissions: [{ access: 'read', prefix }] });
 const portalUser = (name: string, roles: readonly string[], until?: object) => ({
@@ -44,8 +57,11 @@ const copyDir = prepareDir(createPlan({ members: stopped, portal }));
 async function previewInvitation(dir: string, given: Options<'invite'>): Promise<Plan> {
   const now = new Date('2030-01-01T12:00:00Z');
   const context = { ...createContext(dir), now: () => now };
-  const { edit } = await checkInvitees(context, await chooseInvitees(context, given, false));
-  return previewPlanEdit(dir, edit);
+  const { decision } = await planInvitations(
+    await reopenWorkspace(context),
+    await chooseInvitees(context, given, false),
+  );
+  return (await draftPlan(context, planEditOf(decision), invalidUserError)).plan;
 }
 
 const roleCases = [
@@ -211,7 +227,7 @@ for (const [adopted, member] of [
 ] as const)
   test.serial(`a first portal runs ${member ? 'beside a member after' : 'with DIR before'} the takeover`, async (t) => {
     const dir = copyDir(t);
-    writePlan(dir, createPlan({ cluster: { name: 'demo', run: 'systemd' }, members: stopped }));
+    await writeDir(dir, createPlan({ cluster: { name: 'demo', run: 'systemd' }, members: stopped }));
     await recordAdoptedMembers(dir, adopted);
     t.like((await addPortal(createContext(dir))).portal, { member, port: 8443 });
   });

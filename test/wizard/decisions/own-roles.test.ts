@@ -15,7 +15,7 @@ const access = {
   ],
 };
 const team = 'team: readwrite /a/, readwrite /b/';
-const copyDir = prepareDir(createPlan({ access }));
+const copyDir = prepareDir(createPlan({ members: membersAt([1]), access }));
 
 async function startWithTeam(t: ExecutionContext, sections: object = {}) {
   const dir = copyDir(t);

@@ -88,7 +88,7 @@ function withGroupRoles(user: ResolvedUser, { facts, exists }: Context) {
 /** Direct grants that are about to be revoked would otherwise leave no trace. A role that a restore has brought back is not one. */
 function unloggedGrants(user: ResolvedUser, kept: readonly string[], { facts, filter }: Context): NewAccessEvent[] {
   const { name, logged, grants, isBehind } = user;
-  if (!isExact(filter) || facts.log.users.size === 0) return [];
+  if (!(isExact(filter) || filter.revoked?.has(name)) || facts.log.users.size === 0) return [];
   const isRolledBack = isBehind || filter.level === 'restored';
   const isLogged = (role: string): boolean =>
     [...logged.open, ...grants].some((grant) => grant.role === role) ||
@@ -125,6 +125,7 @@ const isSelected = (role: string, { roles }: AccessFilter): boolean => roles?.in
 /** Whether a role is revoked that the user holds, and has no grant for. If not, it stays as a direct grant. */
 function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context): boolean {
   const { name, claim, grants, logged, removal, isKnown, isBehind } = user;
+  if (filter.revoked?.get(name)?.includes(role)) return true;
   const open = logged.open.find((grant) => grant.role === role);
   if (grants.some((grant) => grant.role === role) || (open !== undefined && hasEnded(open, facts.now))) return true;
   // Other users have no record that tells whether the end of a requested role has reached the store.

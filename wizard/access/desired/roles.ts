@@ -17,7 +17,7 @@ function grantedDirectly(live: readonly Permission[], everDeclared: readonly Per
   });
 }
 
-/** The roles whose permissions a change of some users may add to. */
+/** The roles that a change of some users creates if they are missing. */
 export function rolesOfNamedUsers(
   { plan }: Pick<AccessFacts, 'plan'>,
   { level, users = [], roles }: AccessFilter,
@@ -36,7 +36,7 @@ export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<stri
   if (filter.users !== undefined) {
     for (const name of rolesOfNamedUsers(facts, filter)) {
       const declared = plan.roles.get(name);
-      if (declared !== undefined) roles.set(name, [...liveOf(name), ...declared]);
+      if (declared !== undefined && !roles.has(name)) roles.set(name, declared);
     }
     return roles;
   }

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import { currentUsername, readTextIfPresent } from '#pki';
 import { planFile } from '../../dir/layout.js';
+import { parseDirPlan } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { parsePlanText } from '../../plan/parse.js';
+import { beginWork } from '../../errors/work.js';
 import type { Plan } from '../../plan/plan.js';
+import { planInEffect } from '../../runtime/in-effect.js';
 import { stampEvents } from '../history/events.js';
 import { openHistoryFile } from '../history/file.js';
 import { type DecisionContext, isPending } from './decisions.js';
@@ -27,7 +29,8 @@ export const syncPortalRecords = async (
 /** The same for the plan in DIR. It is parsed only if it may have a portal: a large one takes a second. */
 export async function syncPortalRecordsInDir(dir: string, now: Date): Promise<void> {
   const text = (await readTextIfPresent(join(dir, planFile))) ?? '';
-  if (text.includes('portal')) await syncPortalRecords(parsePlanText(text, planFile).plan, dir, now);
+  if (text.includes('portal'))
+    await syncPortalRecords(await planInEffect((await parseDirPlan({ dir }, text)).plan, dir), dir, now);
 }
 
 /** Makes decisions about invitations from DIR, and sends them to the portal. @throws ClusterError */
@@ -39,6 +42,7 @@ export async function withDecisionContext<Result>(
 ): Promise<Result> {
   const result = await withPortalRecords(plan, dir, (_records, store) => {
     const record: DecisionContext['record'] = async (events, at) => {
+      beginWork();
       const file = openHistoryFile(dir);
       const stamped = stampEvents(await file.read(), events, at);
       const history = await file.merge(stamped);

@@ -16,9 +16,10 @@ export async function findExistingPortalFolder({ portal }: Plan, dir: string): P
   return undefined;
 }
 
-/** Adds a portal that was deleted from the plan, but not from DIR yet. Its users and their certificates still exist. */
+/** Puts back a portal that was deleted or moved in the plan, but not in DIR yet. Its users and their certificates still exist. */
 export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan> {
-  const folder = plan.portal === undefined ? await findExistingPortalFolder(plan, dir) : undefined;
+  const folder = await findExistingPortalFolder(plan, dir);
+  if (plan.portal !== undefined && folder === join(dir, portalFolder(plan.portal.member))) return plan;
   const remedy = `add the section portal to the plan again, and run ${command('apply')}, which rewrites it`;
   const settings =
     folder && (await readJsonFile(join(folder, portalFiles.settings), z.looseObject({ host: z.string() }), remedy));

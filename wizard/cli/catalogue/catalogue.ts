@@ -23,6 +23,7 @@ const catalogue = {
       '--external': 'another tool, such as Ansible, keeps running the members; kubeadm and k3s are recognised',
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate adopt --endpoints https://10.0.0.1:2379 --cacert ca.crt --ca-key ca.key':
         'one endpoint is enough; exit code 2 if something is unsafe',
@@ -37,6 +38,7 @@ const catalogue = {
       ...releaseOptions,
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate plan': 'after an edit of DIR/quorate.yaml',
       'quorate plan --live --json | jq .changes': 'machine-readable output',
@@ -51,6 +53,7 @@ const catalogue = {
       ...releaseOptions,
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate apply': 'at a terminal: lists the changes, asks, and makes them; safe to repeat',
       'quorate apply --live --yes': 'the same without questions',
@@ -63,6 +66,7 @@ const catalogue = {
       '-d, --detach': 'return once the members are healthy, and leave them running',
       '--new-cluster': 'start an empty cluster after the data of all members was lost',
     },
+    planView: 'edited',
     examples: {
       'quorate up': 'runs until Ctrl-C, which stops the members',
       'quorate up --detach': 'the members run until quorate down',
@@ -84,6 +88,7 @@ const catalogue = {
       ...jsonOption,
       '--html <file>': 'write an HTML page, with users and their permissions',
     },
+    planView: 'compared',
     examples: {
       'quorate status': 'exit code 1 if a member or the leader is missing',
       'quorate status --html status.html': 'a single file without external resources',
@@ -103,6 +108,7 @@ const catalogue = {
         'check the files for this version; by default that of the image, or the installed one',
       ...jsonOption,
     },
+    planView: 'compared',
     examples: {
       'quorate doctor': 'exit code 1 for errors, 2 for warnings only',
       'quorate doctor --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert root.crt --key root.key':
@@ -132,6 +138,7 @@ const catalogue = {
       '--crl <file>': 'with --recover, for hosts without ssh: the revocation list copied from a host',
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate deploy': 'checks all hosts first, and asks before it changes them; safe to repeat',
       'quorate deploy --etcd 3.6.17': 'downloads that etcd, and installs it on the hosts',
@@ -188,6 +195,7 @@ const catalogue = {
       ...releaseOptions,
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate recover': 'for stopped, lost or diverged members, a full store, and expired certificates',
       'quorate recover --replace m2=10.0.0.4 m3=10.0.0.5': 'two hosts are permanently lost; continues from the third',
@@ -208,6 +216,7 @@ const catalogue = {
       '--from <path>': 'a copy, or a folder with copies, instead of hosts',
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate pull --identity key.txt': 'after another administrator has changed the cluster',
       'quorate pull --identity key.txt --host admin@10.0.0.1': 'on a new machine, or in a CI job',

@@ -137,6 +137,7 @@ export const certCommands = {
       '-y, --yes': "do not ask before starting, finishing or cancelling, or before uploading the API server's files",
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate cert rotate-ca':
         'trusts both CAs and issues new client kits; old kits keep working; exit code 2: run --finish next',
@@ -203,6 +204,7 @@ export const certCommands = {
       '-y, --yes': 'do not ask if the CA does not fit the plan or the running members',
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate cert ca-import ca.crt ca.key --dir demo': 'before quorate init or quorate apply, which then use it',
       'quorate cert ca-import issuing.crt issuing.key --root root.crt':
@@ -214,6 +216,7 @@ export const certCommands = {
   'cert ca-request': defineCommand({
     summary: 'create a CA key and the certificate signing request for a root CA that is kept elsewhere',
     options: jsonOption,
+    planView: 'edited',
     examples: {
       'quorate cert ca-request':
         'before quorate init, writes DIR/pki/ca.csr; if DIR has a CA, DIR/pki-request/ca.csr for the next one',
@@ -231,6 +234,7 @@ export const certCommands = {
       '-y, --yes': 'do not ask if the CA does not fit the plan',
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate cert ca-install ca.crt --root root.crt':
         'then run quorate init or apply, or for the next CA, quorate cert rotate-ca',

@@ -55,6 +55,7 @@ export const snapshotCommands = {
       '-y, --yes': 'restore without asking',
       ...jsonOption,
     },
+    planView: 'edited',
     examples: {
       'quorate snapshot restore demo.db': "fills data/NAME of the plan's members; then quorate up",
       'quorate snapshot restore demo.db --prefix /app/': 'undoes a deletion, and keeps all later writes',

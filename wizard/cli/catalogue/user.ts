@@ -130,6 +130,7 @@ export const userCommands = {
     arguments: { '<file>': 'the user with a pending request, or the certificate signing request, NAME.csr' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; for an access request, by default the requested one',
+      ...newRoleOptions,
       ...expiryOptions,
       '--fingerprint <words>': 'approve only the key with this fingerprint, without asking',
       '-y, --yes': 'do not ask',

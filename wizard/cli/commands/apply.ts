@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { reportDifference } from '../../access/difference.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { alarmKinds } from '../../client/maintenance.js';
@@ -11,6 +12,7 @@ import type { PlannedApply } from '../../operations/apply/changes.js';
 import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
+import { watchAccess } from '../../operations/credentials/observe.js';
 import { formatNames } from '../../operations/credentials/reconcile-report.js';
 import { releaseHeldNames, verifyAllRevocations } from '../../operations/credentials/verify.js';
 import { uploadCertificates } from '../../operations/deliver-certificates.js';
@@ -60,11 +62,14 @@ async function applyEverything(
   planned: PlannedApply,
 ): Promise<ExitCode> {
   const { terminal, dir } = context;
+  const compare = await watchAccess(workspace);
   const left = await applyChanges(workspace, planned, parseReleaseOptions(given));
+  const difference = await compare();
+  reportDifference(terminal, difference);
   await offerToCloseConnections(context, given, workspace.plan);
   const revocations = await verifyAllRevocations(workspace);
   const verifications = [...revocations, ...(left.length === 0 ? (planned.unverified ?? []) : [])];
-  const json = { dir, steps: planned.steps.map(stepJson), changes: planned.changes, left };
+  const json = { dir, steps: planned.steps.map(stepJson), changes: planned.changes, left, difference };
   if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
   if (left.length > 0 && planned.steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
   reportManualSteps(terminal, left);

@@ -76,10 +76,7 @@ function findRefusal(
     return usageError('there is no terminal to ask on, so nothing was changed', 'add --yes');
   const downgrade = describeDowngrade(given, rollout);
   if (downgrade === '' || given.yes !== true) return undefined;
-  return usageError(
-    `this is a downgrade (${downgrade}); nothing was changed`,
-    'add --allow-downgrade, or use the newer version',
-  );
+  return usageError(`this is a downgrade (${downgrade})`, 'add --allow-downgrade, or use the newer version');
 }
 
 async function askForAgreement(context: Context, given: Options<'deploy'>, rollout: PlannedRollout): Promise<void> {

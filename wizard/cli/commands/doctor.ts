@@ -1,4 +1,5 @@
 import { ClusterError } from '#cluster';
+import { noEdit } from '../../dir/plan-store.js';
 import {
   type DoctorFinding,
   doctorSkippedFinding,
@@ -16,10 +17,11 @@ import type { EtcdVersion } from '../../engine/etcd-flags.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { changePlan } from '../../operations/change-plan.js';
+import { reviewEdits } from '../../operations/edits/lockouts.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { findProblems } from '../../operations/health/problems.js';
-import { applyPlanFiles } from '../../operations/plan-files.js';
 import type { KitFolder } from '../../operations/users/kit-folder.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
@@ -52,7 +54,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
     // Keeps files of earlier plans: --fix must not remove anything.
-    await applyPlanFiles(await readWorkspace(context), { keepSurplus: true });
+    await changePlan({ ...context, planView: 'edited' }, { edit: noEdit, keepSurplus: true, prepare: reviewEdits });
     found = await examine(context, given);
   }
   const report = toDoctorReport(found);

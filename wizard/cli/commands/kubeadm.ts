@@ -1,4 +1,5 @@
 import { kubeadmVersions } from '#templates';
+import { reportDifference } from '../../access/difference.js';
 import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../dir/control-plane.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -25,13 +26,19 @@ export async function kubeadmCommand(
       `${command('user add', apiServerUser, '--role', 'root')} keeps their access when auth is enabled`,
     );
   const isFirst = (await controlPlaneCopies.read(dir)) === undefined;
-  const { plan, store, files, configuration } = await addControlPlane(context, version);
+  const { plan, access, files, configuration } = await addControlPlane(context, version);
+  const {
+    after: { unreachable },
+    steps,
+    difference,
+  } = access;
+  const store = unreachable === undefined ? 'done' : 'not reached';
   if (plan.controlPlane === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   else await uploadToControlPlane(openWorkspace(context, plan), plan.controlPlane.hosts);
-  if (json === true)
-    return terminal.json({ user: apiServerUser, store: store.reached ? 'done' : 'not reached', files, configuration });
+  if (json === true) return terminal.json({ user: apiServerUser, store, files, configuration, difference });
   const missing = `${apiServerUser} is not in the store yet: start the cluster, then run this again`;
-  for (const line of store.reached ? store.done : [`${missing} (${store.reason})`]) terminal.say(line);
+  for (const line of unreachable === undefined ? steps : [`${missing} (${unreachable})`]) terminal.say(line);
+  reportDifference(terminal, difference);
   terminal.bytes(configuration);
   for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
   // The order matters: kubeadm rejects an unreachable etcd.

@@ -1,13 +1,19 @@
 // What commands that grant a role ask before, and print afterwards.
 
-import { describeRole, type UserAccess } from '../../access/resulting.js';
-import { WizardError } from '../../errors/errors.js';
+import { isDeepStrictEqual } from 'node:util';
+import type { AccessDifference } from '../../access/access-difference.js';
+import { reportDifference } from '../../access/difference.js';
+import { describeRole, missingEndDateWarning, type UserAccess } from '../../access/resulting.js';
+import { type ExitCode, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import type { AccessResult } from '../../operations/users/commit.js';
+import type { GrantResult } from '../../operations/users/grant.js';
 import { formatEndDate } from '../../plan/until.js';
+import { reportVerifications } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Context } from '../command.js';
 import { confirm, confirmChange } from '../prompts/ask.js';
-import { noEndDate, parseUntilOption } from './until.js';
+import { parseUntilOption } from './until.js';
 
 interface EndDateOptions {
   readonly until?: string | undefined;
@@ -26,23 +32,37 @@ export async function chooseEndDate(
 ): Promise<string | undefined> {
   if (until !== undefined) return parseUntilOption({ until }, now());
   const asks = terminal.interactive && yes !== true;
-  if (present?.endedAt !== undefined) {
-    const hint = `--until DATE sets one, and --until ${noEndDate} confirms that it has none`;
-    terminal.warn(
-      `the access of ${present.name} ended ${formatEndDate(present.endedAt)}, and this role has no end date; ${hint}`,
-    );
-    if (asks && !(await confirmChange('Grant it permanently?')))
-      throw new WizardError('cancelled', 'cancelled: nothing was changed');
-  }
-  if (present?.proposedUntil === undefined) return undefined;
+  const warning = present && missingEndDateWarning(present);
+  if (present === undefined || warning === undefined) return undefined;
   const { name, proposedUntil } = present;
-  const limit = `access of ${name} was granted until ${formatEndDate(proposedUntil)}`;
-  if (asks) return (await confirm(`The ${limit}. End this role then too?`)) ? proposedUntil : undefined;
-  terminal.warn(
-    `the ${limit}, but this role has no end date; --until ${proposedUntil} sets it, and --until ${noEndDate} confirms that it has none`,
-  );
+  if (asks && proposedUntil !== undefined) {
+    const question = `The access of ${name} was granted until ${formatEndDate(proposedUntil)}. End this role then too?`;
+    return (await confirm(question)) ? proposedUntil : undefined;
+  }
+  terminal.warn(warning);
+  if (asks && !(await confirmChange('Grant it permanently?')))
+    throw new WizardError('cancelled', 'cancelled: nothing was changed');
   return undefined;
 }
+
+export const hasChanged = ({ steps, difference }: AccessResult): boolean => steps.length + difference.length > 0;
+
+/** Prints what has changed in the store. */
+export function printEffect({ terminal }: Context, result: AccessResult): void {
+  const { workspace, before, steps, difference } = result;
+  const isEdited = !isDeepStrictEqual(before.plan.access, workspace.plan.access);
+  if (!hasChanged(result))
+    terminal.say(isEdited ? "the plan is updated; no user's access has changed" : 'nothing changed');
+  for (const step of steps) terminal.done(step);
+  reportDifference(terminal, difference);
+}
+
+/** A command that has changed nothing has nothing to call verified. */
+export const reportOutcome = ({ report }: Context, result: GrantResult): ExitCode =>
+  reportVerifications(
+    report,
+    result.verifications.filter(({ outcome }) => hasChanged(result) || outcome !== 'confirmed'),
+  );
 
 /** Prints each role with its permissions and its end date; nothing if the store could not be read. */
 export function printAccess({ terminal }: Context, access: UserAccess | undefined): void {
@@ -59,3 +79,7 @@ export function warnOfKeptRoles({ terminal }: Context, access: UserAccess | unde
   terminal.warn(`the store already had a user ${access.name}, who keeps the ${roles}`);
   terminal.hint(`if that is not intended: ${command('user revoke', access.name, ...kept)}`);
 }
+
+/** All that a new user gains is in the list of their roles. */
+export const changesOfExistingUsers = ({ before, difference }: AccessResult): readonly AccessDifference[] =>
+  difference.filter(({ user }) => before.facts.store.users.has(user));

@@ -1,8 +1,10 @@
 import { pathExists } from '#pki';
+import { reportDifference } from '../../access/difference.js';
 import { membersWithPidFiles } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
+import { watchAccess } from '../../operations/credentials/observe.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { describeOrphans, stopOrphans } from '../../runtime/local/orphans.js';
@@ -43,7 +45,10 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
   const context = { ...given, signal };
   const { terminal } = context;
   const plan = await readPlan(context);
-  const started = await startLocalCluster(openWorkspace(context, plan), newCluster === true);
+  const workspace = openWorkspace(context, plan);
+  const compare = await watchAccess(workspace);
+  const started = await startLocalCluster(workspace, newCluster === true);
+  if (!signal.aborted) reportDifference(terminal, await compare());
   if (terminal.isOnScreen) terminal.heading('Connect');
   terminal.snippet(await exampleCommandLines(plan, context));
   if (detach === true) {

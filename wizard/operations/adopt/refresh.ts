@@ -3,7 +3,7 @@ import { respondingMembers } from '../../client/maintenance.js';
 import { requireSameCa } from '../../dir/adopted-ca.js';
 import { recordAdoptedMembers } from '../../dir/adoption.js';
 import { withLock } from '../../dir/lock.js';
-import { editPlan } from '../../dir/plan-store.js';
+import { editPlan } from '../../dir/plan-write.js';
 import { WizardError } from '../../errors/errors.js';
 import { withMember, withoutMember } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';

@@ -13,18 +13,8 @@ import type { AccessLog } from '../../access/history/log.js';
 import { unloggedPermissions } from '../../access/history/permissions.js';
 import { readAccess } from '../../access/live.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
-import { type RemovedUser, readRoster } from '../../access/records/roster.js';
-import { formatAccessSteps } from '../../access/step-lines.js';
-import { flattenPhases } from '../../access/steps.js';
-import {
-  type AccessChangeSet,
-  type AccessOutcome,
-  type AccessSite,
-  applyAccessChange,
-  logEvents,
-  planAccessChange,
-  syncAccess,
-} from '../../access/sync.js';
+import type { RemovedUser } from '../../access/records/roster.js';
+import { type AccessChangeSet, type AccessOutcome, type AccessSite, logEvents, syncAccess } from '../../access/sync.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 
 export interface GrantsJob extends Omit<DirSiteOptions, 'copies'> {
@@ -76,36 +66,16 @@ export async function beginHistory(client: EtcdClient, job: GrantsJob): Promise<
 }
 
 /**
- * Gives a user of the plan their roles, and none of a removed user of the same name. It logs no grant, so that many users can be added
- * quickly: call `updateGrants` afterwards.
- * @returns a line for each step
+ * A removed user's password remains after a restore, or if the store was never pruned. It must not work for the name's new user, and a planned one has to.
+ * @returns the users who got their kit's password
  */
-export async function addUserAccess(client: EtcdClient, job: GrantsJob, name: string): Promise<readonly string[]> {
-  const { plan, dir, now } = job;
-  const site = await openDirSite(client, { ...job, copies: 'none' });
-  const change = await planAccessChange(site, { level: 'add', users: [name], removals: true });
-  await applyAccessChange(site, change, await passwordsOfNewUsers(plan, dir, change));
-  await resetInheritedPasswords(client, job, change, (await readRoster(plan, dir, now)).removed);
-  const steps = flattenPhases(change.phases);
-  const inherited = steps.flatMap((step) =>
-    step.does === 'take-role' && change.facts.removals.get(name)?.roles?.includes(step.role) ? [step] : [],
-  );
-  return [
-    ...formatAccessSteps(
-      steps.filter((step) => !inherited.some((each) => each === step)),
-      change.facts.store,
-    ),
-    ...inherited.map(({ role }) => `revoked role ${role}, left over from an earlier user named ${name}`),
-  ];
-}
-
-/** A removed user's password remains after a restore, or if the store was never pruned. It must not work for the name's new user, and a planned one has to. */
 export async function resetInheritedPasswords(
   { auth }: EtcdClient,
   { plan, dir, signal }: GrantsJob,
   { users, target }: AccessChangeSet,
   removed: readonly RemovedUser[],
-): Promise<void> {
+): Promise<readonly string[]> {
+  const replaced: string[] = [];
   const hadPassword = new Set(removed.flatMap(({ name, password }) => (password ? name : [])));
   const plannedUsers = new Map(plan.access.users.map((user) => [user.name, user]));
   for (const { name, isKnown } of users) {
@@ -116,5 +86,7 @@ export async function resetInheritedPasswords(
       ? await findPasswordDifferences(auth, [planned], dir, signal)
       : [{ user: name, password: undefined }];
     await updatePasswords(auth, differences, dir, signal);
+    if (planned?.password && differences.length > 0) replaced.push(name);
   }
+  return replaced;
 }

@@ -40,7 +40,7 @@ export function nameOwnedError(name: string, owner: Owner): WizardError {
           'a user whose access request was approved',
           `For another device: ${command('invite', name)}; for another role: ${command('user grant', name, 'ROLE')}`,
         ];
-  return new WizardError('answer-refused', `the name ${name} belongs to ${user}; nothing was changed`, {
+  return new WizardError('answer-refused', `the name ${name} belongs to ${user}`, {
     hint: `for another person, choose another name. ${remedy}`,
   });
 }
@@ -52,13 +52,9 @@ export function refuseLookAlikes(plan: Plan, names: readonly string[], owners: R
   for (const name of names.filter((each) => !existing.has(each))) {
     const other = bySkeleton.get(confusableSkeleton(name));
     if (other !== undefined)
-      throw new WizardError(
-        'answer-refused',
-        `the name ${name} looks like that of the user ${other}; nothing was changed`,
-        {
-          hint: `for another person, choose another name; for the same one, write ${other}`,
-        },
-      );
+      throw new WizardError('answer-refused', `the name ${name} looks like that of the user ${other}`, {
+        hint: `for another person, choose another name; for the same one, write ${other}`,
+      });
   }
 }
 
@@ -83,11 +79,7 @@ export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Prom
   );
   const names = added.flatMap(({ name }) => (owners.has(name) ? [name] : [])).join(', ');
   if (names === '') return;
-  throw new WizardError(
-    'plan-refused',
-    `the plan has new users whose names belong to users of the portal: ${names}; nothing was changed`,
-    {
-      hint: `use the current plan, or delete or rename these entries; to move a user into the plan, first run ${command('user remove NAME')} without the entry`,
-    },
-  );
+  throw new WizardError('plan-refused', `the plan has new users whose names belong to users of the portal: ${names}`, {
+    hint: `use the current plan, or delete or rename these entries; to move a user into the plan, first run ${command('user remove NAME')} without the entry`,
+  });
 }

@@ -1,17 +1,22 @@
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import type { AccessDifference } from '../../access/access-difference.js';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { reportAccess, type UserReport } from '../../access/desired/report.js';
+import { compareUserAccess } from '../../access/difference.js';
 import { openDirSite, readAuthorities } from '../../access/dir-site.js';
 import type { AccessHistory } from '../../access/history/events.js';
 import { type AccessScope, readAccess } from '../../access/live.js';
 import { readPortalRecords } from '../../access/records/people.js';
 import { openPortalStore } from '../../access/records/synchronize.js';
 import { type AccessOfUsers, readResultingAccess } from '../../access/resulting.js';
+import { readAccessFacts } from '../../access/sync.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
 import { hasAdminFiles } from '../../dir/admin-files.js';
+import { planInEffect } from '../../runtime/in-effect.js';
 import type { Workspace } from '../../workspace.js';
+import { openWorkspace, reopenWorkspace } from '../../workspace.js';
 
 const connectTimeoutMs = 1_000;
 const timeoutMs = 60_000;
@@ -82,4 +87,24 @@ export async function reportUsers(
   const facts = { ...known, ...('unknown' in observed ? intended : observed), now };
   const users = reportAccess(facts, !('unknown' in observed), names);
   return { users, roles: facts.store.roles, held: facts.store.users, ...('unknown' in observed && observed) };
+}
+
+/** For commands that change access in other ways. @returns a function that tells what has changed since; nothing if the store was down */
+export async function watchAccess(
+  workspace: Workspace,
+  users?: readonly string[],
+): Promise<() => Promise<readonly AccessDifference[]>> {
+  const read = (at: Workspace) =>
+    tryAsRoot(at, async (client, signal) =>
+      readAccessFacts(await openDirSite(client, { ...at, now: at.now(), signal, copies: 'store' }), { users }),
+    );
+  // The command may be what repairs root's kit.
+  const before = await read(openWorkspace(workspace, await planInEffect(workspace.plan, workspace.dir))).catch(
+    () => undefined,
+  );
+  return async () => {
+    if (before === undefined || 'unknown' in before) return [];
+    const after = await read(await reopenWorkspace(workspace));
+    return 'unknown' in after ? [] : compareUserAccess(before, after);
+  };
 }

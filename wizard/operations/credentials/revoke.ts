@@ -17,12 +17,13 @@ import { type PortalView, synchronizePortal } from '../../access/records/synchro
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
 import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.js';
-import { withDirLedger } from '../../dir/authority.js';
+import { unlockCa, withDirLedger } from '../../dir/authority.js';
 import { pkiFolder } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
 import { secondTrustedCaDir } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { beginWork } from '../../errors/work.js';
 import { usersOf } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
@@ -79,6 +80,8 @@ export async function revokeDevice(
 ): Promise<RevocationResult> {
   const { plan, dir } = workspace;
   const { id, user, name: deviceName, state } = device;
+  await unlockCa(workspace);
+  beginWork();
   if (state !== 'revoked')
     await openHistoryFile(dir).record(
       [{ kind: 'device-revoked', user, by: currentUsername(), device: id, deviceName, reason }],
@@ -151,7 +154,7 @@ async function refuseNamesOfMembers(workspace: Workspace, users: readonly { read
   for (const { name } of users) {
     const [shared] = await certificatesSharedWithMembers(workspace, name);
     if (shared === undefined) continue;
-    const what = `${describeMemberCertificate(shared)}, and would sign in as ${name}; nothing was changed`;
+    const what = `${describeMemberCertificate(shared)}, and would sign in as ${name}`;
     throw new WizardError('answer-refused', what, { hint: 'choose another name' });
   }
 }
@@ -169,6 +172,8 @@ export function revokeUsers(
 ): Promise<RevokedUsers> {
   const { plan, dir } = workspace;
   return withLock(dir, {}, async () => {
+    if (await hadCertificates(workspace, names, now)) await unlockCa(workspace);
+    beginWork();
     await recordRemovals(workspace, names, fromStore, now);
     const view = await synchronizePortal(plan, dir, now);
     const kept: MemberCertificate[] = [];
@@ -206,10 +211,6 @@ export async function readmitUsers(workspace: Workspace, names: readonly string[
     })),
   );
 }
-
-/** Deletes the removal record of a name that turned out not to be a user. */
-export const deleteRemovalRecord = (workspace: Workspace, name: string, now: Date): Promise<void> =>
-  changeRoster(workspace, now, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
 
 /** Records the plan's users. Those whose entries are missing stay recorded until they are revoked. Needs DIR's lock. */
 export async function recordPlannedUsers({ plan, dir }: Workspace, now: Date): Promise<void> {

@@ -1,29 +1,31 @@
 // Edits after which client kits that were handed out no longer reach a member.
 
 import { join } from 'node:path';
-import { pathExists, readCertificates } from '#pki';
+import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import { adoptedMembers } from '../../dir/adoption.js';
+import { hasRun } from '../../dir/has-run.js';
 import { memberFiles, memberFolder } from '../../dir/layout.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
+import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
-import { listEntryOf } from '../member-state/live.js';
-import { withWrittenAddress } from '../member-state/written.js';
+import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
 import type { Change } from './change.js';
 import { automaticChange } from './change.js';
+import { findRefusedEdits, throwRefusals } from './refusals.js';
 
-/** The names in the member's server certificate that the plan no longer has. Without that file, only the advertised name is known. @throws PkiError */
+/** The names in the member's server certificate that the plan no longer has. Without that file, only the advertised name is known. */
 async function findDroppedNames(
   { plan, dir }: Workspace,
   member: Member,
   advertised: string,
 ): Promise<readonly string[]> {
   const path = join(dir, memberFolder(member.name), memberFiles.serverCertificate);
-  const [certificate] = (await pathExists(path)) ? await readCertificates(path) : [];
+  const [certificate] = await readCertificates(path).catch(() => []);
   const planned = memberAltNames(plan, member, 'server').map(canonicalHost);
   const present = [advertised, ...(certificate?.names ?? []).map(({ value }) => value)].map(canonicalHost);
   return [...new Set(present)].filter((name) => !planned.includes(name));
@@ -60,7 +62,16 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
 
 export async function findLockouts(workspace: Workspace, live: LiveMembers): Promise<readonly Change[]> {
   const { plan, dir, runtime } = workspace;
-  const hasRun = live.serving.length > 0 || (await runtime.driver.startedMembers(dir)).length > 0;
-  if (!hasRun || !runtime.layout.hasMemberFiles) return [];
+  const hasStarted = live.serving.length > 0 || (await runtime.driver.startedMembers(dir)).length > 0;
+  if (!hasStarted || !runtime.layout.hasMemberFiles) return [];
   return (await mapConcurrent(plan.members, (member) => findLockout(workspace, member, live))).flat();
+}
+
+/** For the commands that apply a part of the plan: refuses and warns as `apply` does. @throws WizardError `plan-refused` */
+export async function reviewEdits(workspace: Workspace): Promise<void> {
+  const { dir, report, runtime } = workspace;
+  throwRefusals(await findRefusedEdits(workspace));
+  if ((await runtime.driver.startedMembers(dir)).length === 0 && !(await hasRun(dir))) return;
+  const lockouts = await findLockouts(workspace, await observeLiveMembers(workspace));
+  for (const { warning = '' } of lockouts) report.warnOnce(warning);
 }

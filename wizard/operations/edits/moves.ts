@@ -4,14 +4,16 @@
 // and a peer compares that address with its certificate.
 
 import { tlsHandshake } from '../../client/handshake.js';
+import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { canonicalHost, hostOfUrl, isIpAddress } from '../../plan/address.js';
-import { type Member, peerHostOf, uncertifiedAddresses } from '../../plan/plan.js';
+import { clientUrl, type Member, peerHostOf, uncertifiedAddresses } from '../../plan/plan.js';
+import { withAddressesInEffect } from '../../runtime/in-effect.js';
 import { resolveHost } from '../../runtime/ssh/survey.js';
+import { readWrittenMember } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { type LiveMembers, listEntryOf, observeLiveMembers } from '../member-state/live.js';
-import { readWrittenMember } from '../member-state/written.js';
 import { type Change, refusedChange } from './change.js';
 
 interface Move {
@@ -85,4 +87,18 @@ export async function findUnpreparedMoves(workspace: Workspace, live?: LiveMembe
   if (moves.length < 2) return [];
   const isManaged = await workspace.runtime.driver.isManaged(workspace.dir);
   return (await mapConcurrent(moves, (move) => checkMove(workspace, move, isManaged))).flat();
+}
+
+/**
+ * For commands that rewrite or restart the members, and would move them in passing.
+ * @throws WizardError `plan-differs`
+ */
+export async function refusePendingMoves({ plan, dir }: Workspace, except?: string): Promise<void> {
+  const { members } = await withAddressesInEffect(plan, dir);
+  const moved = members.find((member) => !plan.members.includes(member) && member.name !== except);
+  if (moved === undefined) return;
+  const what = `${moved.name} serves at ${clientUrl(moved)}, and its new address in the plan is not applied yet`;
+  throw new WizardError('plan-differs', what, {
+    hint: [{ text: 'undo that edit, or first run', command: ['apply', '--live'] }],
+  });
 }

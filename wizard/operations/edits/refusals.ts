@@ -10,12 +10,12 @@ import type { Plan } from '../../plan/plan.js';
 import { peerUrl } from '../../plan/plan.js';
 import type { ClusterIdentity } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
+import { readWrittenMember, writtenEngine } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
-import { readWrittenMember } from '../member-state/written.js';
 import { findAccountChange } from './account.js';
 import type { Change } from './change.js';
 import { refusedChange } from './change.js';
@@ -34,7 +34,7 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const { run, variables } = written;
   const { driver } = runtimeFor({ ...plan, cluster: { ...plan.cluster, run } });
   const name = await nameInUse(workspace, variables.get('ETCD_INITIAL_CLUSTER_TOKEN'));
-  const engine = variables.has('ETCD_INITIAL_ACCESS_FILE') ? 'included' : 'etcd';
+  const engine = writtenEngine(written);
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
   if (changedFields(plan, identity).length === 0) return identity;
   // Released versions wrote such edits to DIR, so the hosts know better.
@@ -137,7 +137,7 @@ export function throwRefusals(changes: readonly Change[]): void {
   const refused = changes.filter(({ outcome }) => outcome === 'refused');
   if (refused.length === 0) return;
   const lines = refused.map(({ subject, effect }) => `\n  ${subject}: ${effect}`).join('');
-  throw new WizardError('plan-refused', `the plan can't be applied; nothing was changed:${lines}`, {
+  throw new WizardError('plan-refused', `the plan can't be applied:${lines}`, {
     fields: refused.map(({ subject }) => subject),
     hint: [...new Set(refused.map(({ hint }) => hint))].join('\n'),
   });

@@ -21,14 +21,16 @@ import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
+import { withAddressesInEffect } from '../../runtime/in-effect.js';
 import { runsOutsideDir } from '../../runtime/runtimes.js';
+import { hasMemberTree } from '../../runtime/written.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import { listChanges } from '../apply/changes.js';
 import { findOpenConnections } from '../credentials/connections.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { type ObservedMembers, observeLiveMembers, reachablePlan } from '../member-state/live.js';
-import { hasMemberTree } from '../member-state/written.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { collectClusterStatus } from './collect.js';
 import { observeFiles } from './files.js';
@@ -47,12 +49,11 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
   const { plan, dir, now, runtime, signal } = workspace;
   // Before any request: comparing thousands of client kits would use up its timeout.
   const files = await observeFiles(workspace).catch(asUnreadable);
-  const existing = await withoutUnappliedMembers(workspace);
+  const running = openWorkspace(workspace, await withAddressesInEffect(plan, dir));
+  const existing = await withoutUnappliedMembers(running);
   const observed = askMembers(workspace);
   const pendingInventory = observeInventory(existing);
-  const pendingCluster = observed
-    .then((known) => observeMembers(workspace, known, pendingInventory))
-    .catch(asUnreadable);
+  const pendingCluster = observed.then((known) => observeMembers(running, known, pendingInventory)).catch(asUnreadable);
   const responds = pendingCluster.then(
     (cluster) => ifReadable(cluster)?.report.members.some(isServing) === true,
     () => false,
@@ -65,7 +66,7 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
       : observed
           .then((known) => listChanges(workspace, { depth: 'quick', observed: known }, files.steps))
           .catch(asUnreadable),
-    observeServices(plan, workspace, responds),
+    observeServices(running.plan, workspace, responds),
     findNewerCopy(workspace),
     depth === 'full' ? examine(existing) : undefined,
   ]);

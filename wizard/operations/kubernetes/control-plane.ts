@@ -17,9 +17,13 @@ import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { asHostError } from '../../runtime/ssh/connect.js';
 import { openRootShell, readHostFiles, writeHostFiles } from '../../runtime/ssh/root-shell.js';
 import type { Workspace } from '../../workspace.js';
-import { type AddedUser, addUsers } from '../users/add.js';
+import { reopenWorkspace } from '../../workspace.js';
+import { addUsers } from '../users/add.js';
+import type { AccessResult } from '../users/commit.js';
 
-interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
+interface ControlPlane {
+  readonly plan: Plan;
+  readonly access: AccessResult;
   /** The absolute path of the folder with the certificates. */
   readonly folder: string;
   readonly files: readonly string[];
@@ -44,14 +48,14 @@ export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion
 /** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
 export async function addControlPlane(session: Session, apiVersion: KubeadmVersion): Promise<ControlPlane> {
   const { dir } = session;
-  const [{ plan, store }] = await addUsers(session, [
-    { name: apiServerUser, roles: [rootUserAndRole], password: false },
-  ]);
+  const request = { name: apiServerUser, roles: [rootUserAndRole], permissions: [] };
+  const access = await addUsers(await reopenWorkspace(session), request);
+  const { plan } = access.workspace;
   const folder = join(dir, kubeadmFolder);
   await ensureFolder(folder);
   await updateKubeadmFiles(dir);
   const configuration = controlPlaneConfiguration(plan, apiVersion);
-  return { plan, store, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
+  return { plan, access, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
 }
 
 export interface ControlPlaneDelivery {

@@ -1,16 +1,16 @@
 // Members that were added to the plan of a cluster that exists already.
 
-import { editPlan } from '../../dir/plan-store.js';
+import { editPlan } from '../../dir/plan-write.js';
 import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
 import { withJoiningMember } from '../../plan/edit-text.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import { hasMemberTree, readWrittenMember } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import type { LiveMembers } from './live.js';
 import { listEntryOf, observeLiveMembers } from './live.js';
-import { hasMemberTree, readWrittenMember } from './written.js';
 
 /**
  * The members that have to join. Started like the first ones, they would form a second, empty cluster.

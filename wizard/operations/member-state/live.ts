@@ -15,9 +15,9 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { unanswered } from '../../rollout/observe.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
+import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
-import { withWrittenAddress } from './written.js';
 
 export interface ServingMember {
   /** With the address at which it responded. */
@@ -43,7 +43,7 @@ export interface LiveMembers {
 }
 
 export interface ObservedMembers extends LiveMembers {
-  /** Of each member of the plan, at the plan's address. */
+  /** Of each member of the plan, at the address where it responds, or else the plan's. */
   readonly responses: readonly MemberResponse[];
 }
 
@@ -87,7 +87,11 @@ export async function observeLiveMembers(workspace: Workspace): Promise<Observed
   const serving = answers.flatMap((both) => both.find(serves) ?? []);
   const voters = serving.filter(({ list }) => list !== undefined);
   const leader = voters.find(({ status }) => status.leader === status.header.memberId);
-  return { serving, list: (leader ?? voters[0])?.list, responses: answers.map(([, planned]) => planned) };
+  return {
+    serving,
+    list: (leader ?? voters[0])?.list,
+    responses: answers.map(([previous, planned]) => (previous && 'status' in previous ? previous : planned)),
+  };
 }
 
 /** The cluster's entry for a member of the plan, even if its address has changed. */

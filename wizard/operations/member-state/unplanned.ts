@@ -86,12 +86,8 @@ export async function requireAllMembersPlanned(
     // Without a quorum, lost members can only be deleted from the plan, and not from the cluster.
     if (!mayServe) return true;
     const what = describeUnplannedMembers(unplanned.map(({ name }) => name));
-    throw new WizardError(
-      'plan-differs',
-      `${what}. They would keep the old data as a second cluster; nothing was changed`,
-      {
-        hint: `${unplannedMembersHint(plan)}, then run this command again`,
-      },
-    );
+    throw new WizardError('plan-differs', `${what}. They would keep the old data as a second cluster`, {
+      hint: `${unplannedMembersHint(plan)}, then run this command again`,
+    });
   });
 }

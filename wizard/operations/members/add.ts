@@ -1,9 +1,8 @@
 import { requireCa } from '../../artifacts/missing-ca.js';
-import { requireIssuable } from '../../certificates/plan-edits.js';
 import { withRootClient } from '../../client/client.js';
 import { addLearner, tryPromote } from '../../client/membership.js';
 import { withLock } from '../../dir/lock.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import { noEdit } from '../../dir/plan-store.js';
 import { waitOptions } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
@@ -12,9 +11,10 @@ import { withMember } from '../../plan/edit-text.js';
 import { type Member, type NewMember, peerHostOf, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
+import { reopenWorkspace, type Workspace } from '../../workspace.js';
+import { changePlan } from '../change-plan.js';
+import { refusePendingMoves } from '../edits/moves.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
-import { applyPlanFiles } from '../plan-files.js';
 
 export interface MembershipOptions {
   /** The release for a host that has none installed. */
@@ -43,13 +43,17 @@ export const addMember = (workspace: Workspace, wanted: NewMember, options: Memb
     const member: Member = { addresses: [], ...wanted, joins: true };
     const known = plan.members.find(({ name }) => name === member.name);
     if (known !== undefined && peerUrl(known) !== peerUrl(member)) throw otherAddress(known);
+    await refusePendingMoves(workspace);
     await refuseUnfinishedRecovery(workspace, member.name);
-    if (known === undefined) {
-      // Refuses an invalid plan and an unfit host before the cluster changes.
-      await requireIssuable(dir, await previewPlanEdit(dir, addMemberEdit(member)), workspace.now());
-      await runtime.driver.prepareMember(workspace, member, options.release ?? {});
-    }
-    return joinCluster(workspace, member, options);
+    const isNew = known === undefined;
+    await changePlan(workspace, {
+      edit: isNew ? (text) => withMember(text, member) : noEdit,
+      async prepare() {
+        if (isNew) await runtime.driver.prepareMember(workspace, member, options.release ?? {});
+        await withRootClient(plan, dir, (client) => addLearner(client, member, waitOptions(workspace)));
+      },
+    });
+    return startLearner(workspace, member, options);
   });
 
 /** A member joins with the plan's member list, which etcd rejects unless it is the cluster's. */
@@ -58,19 +62,14 @@ async function refuseUnfinishedRecovery({ plan, dir, signal, runtime }: Workspac
   const { absent } = await withRootClient(plan, dir, (client) => compareMemberLists(client, plan, signal));
   const others = absent.filter((name) => name !== joining);
   if (others.length > 0)
-    throw new WizardError('unhealthy', `${describeAbsentMembers(others)}; nothing was changed`, {
+    throw new WizardError('unhealthy', describeAbsentMembers(others), {
       hint: [{ command: ['recover'] }],
     });
 }
 
-/** Adds the member to the cluster, and to the plan if that lacks it. The caller has checked its host and ports. */
-async function joinCluster(workspace: Workspace, member: Member, options: MembershipOptions): Promise<JoinOutcome> {
+async function startLearner(workspace: Workspace, member: Member, options: MembershipOptions): Promise<JoinOutcome> {
   const { plan, dir, signal, report } = workspace;
-  await withRootClient(plan, dir, (client) => addLearner(client, member, waitOptions(workspace)));
-  const next = plan.members.some(({ name }) => name === member.name)
-    ? plan
-    : await editPlan(dir, addMemberEdit(member));
-  await applyPlanFiles(openWorkspace(workspace, next));
+
   await deployMembershipChange(await reopenWorkspace(workspace), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
@@ -90,12 +89,6 @@ export async function deployMembershipChange(workspace: Workspace, { release }: 
   )
     await deliverChanges(workspace, ['certificates', 'membership'], release);
 }
-
-/** Adds the member to the text of a plan. */
-const addMemberEdit =
-  (member: NewMember): PlanEdit =>
-  (text) =>
-    withMember(text, { ...member, joins: true });
 
 function otherAddress(member: Member): WizardError {
   const { name, peerPort } = member;

@@ -1,22 +1,24 @@
+import { strict as assert } from 'node:assert';
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { withRootClient } from '../../client/client.js';
 import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../client/membership.js';
 import { deleteUpkeepReport } from '../../client/upkeep-reports.js';
 import { forgetAdoptedMember } from '../../dir/adoption.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import { unlockCa } from '../../dir/authority.js';
+import { noEdit } from '../../dir/plan-store.js';
 import { waitOptions } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { beginWork } from '../../errors/work.js';
 import { withoutMember } from '../../plan/edit-text.js';
 import { requireRemovablePod } from '../../plan/kubernetes-checks.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { backupSettings, hasHostUpkeep } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
-import { findRefusedEdits, throwRefusals } from '../edits/refusals.js';
+import { changePlan } from '../change-plan.js';
+import { refusePendingMoves } from '../edits/moves.js';
 import { compareMemberLists } from '../member-state/unplanned.js';
-import { applyPlanFiles } from '../plan-files.js';
 import { startCluster } from '../start/local.js';
 import { withMembershipLock } from './add.js';
 import { revokeMemberCertificates } from './revoke.js';
@@ -43,12 +45,24 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
 /** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `decommissionMember` */
 export const removeMember = (workspace: Workspace, name: string): Promise<MemberRemoval> =>
   withMembershipLock(workspace, async () => {
-    requireRemovablePod(workspace.plan, name);
-    throwRefusals(await findRefusedEdits(workspace));
-    await ensureQuorum(workspace, name);
-    const removal = await decommissionMember(workspace, name);
-    await applyPlanFiles(openWorkspace(workspace, removal.plan));
-    return removal;
+    const { plan } = workspace;
+    requireRemovablePod(plan, name);
+    await refusePendingMoves(workspace, name);
+    // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
+    const isLast = plan.members.length === 1;
+    if (!isLast) rejectPortalHostRemoval(plan, name);
+    let eviction: Eviction | undefined;
+    // The plan comes last, so that a repeated call completes an interrupted one.
+    const next = await changePlan(workspace, {
+      edit: isLast ? noEdit : (text) => withoutMember(text, name),
+      async prepare() {
+        await unlockCa(workspace);
+        await ensureQuorum(workspace, name);
+        eviction = await decommissionMember(workspace, name);
+      },
+    });
+    assert(eviction);
+    return { ...eviction, plan: next.plan };
   });
 
 export const describeMemberRemoval = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
@@ -57,29 +71,23 @@ export const describeMemberRemoval = (name: string, { wasLive, revoked, data }: 
   ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
 ];
 
-/** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
-async function decommissionMember(workspace: Workspace, name: string): Promise<MemberRemoval> {
+/** Evicts a member, and removes it from its host. */
+async function decommissionMember(workspace: Workspace, name: string): Promise<Eviction> {
   const { plan, dir, runtime } = workspace;
-  const edit: PlanEdit = (text) => withoutMember(text, name);
-  // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
-  if (plan.members.length > 1) {
-    rejectPortalHostRemoval(plan, name);
-    await previewPlanEdit(dir, edit);
-  }
   const wasLive = await removeFromCluster(workspace, name, plan.members);
   const { revoked } = await revokeMemberCertificates(workspace, [name]);
   const data = await runtime.driver.stopRemoved(workspace, name);
   await forgetAdoptedMember(dir, name);
   const member = plan.members.find((each) => each.name === name);
   if (member !== undefined) await runtime.driver.uninstall(workspace, member);
-  return { wasLive, revoked, data, plan: await editPlan(dir, edit) };
+  return { wasLive, revoked, data };
 }
 
 /** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be removed */
 export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
   if (portal?.member !== name) return;
   const hint = `move the portal first: set portal.member in the plan to another member, and update portal.host or its DNS record; then run ${command('deploy')}`;
-  throw new WizardError('answer-refused', `the portal runs on the host of ${name}; nothing was changed`, { hint });
+  throw new WizardError('answer-refused', `the portal runs on the host of ${name}`, { hint });
 }
 
 /**
@@ -108,6 +116,7 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
         await forgetHostBackups(workspace, client, name);
         // Set before the request, because its response may be lost.
         wasLive = true;
+        beginWork();
         await client.memberRemove(live.id, { signal });
       },
       waitOptions(workspace),

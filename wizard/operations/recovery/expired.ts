@@ -44,7 +44,7 @@ export async function renewDueCertificates(workspace: Workspace): Promise<void> 
 /** For a long-lived cluster, in which no timer renews it. A failure is a warning: the command may not need the kit. */
 export async function renewRootKit(session: Session): Promise<void> {
   const { dir, now, report, signal } = session;
-  const plan = await validPlan(dir);
+  const plan = await validPlan({ dir });
   if (plan === undefined || !isLongLived(plan)) return;
   try {
     await withLock(dir, { command: 'cert renew', signal }, async () => {

@@ -85,7 +85,7 @@ export async function findAmendment(workspace: Workspace, replacements: MemberRe
   const awaited = await membersAwaitingRebuild(plan, dir);
   const all = new Map([...awaited.map((member) => [member.name, member] as const), ...replacements]);
   const target = await previewPlanEdit(dir, replacementEdit(all));
-  await requireIssuable(dir, target);
+  await requireIssuable(dir, plan, target, workspace.now());
   const added = target.members.filter(({ name }) => !plan.members.some((member) => member.name === name));
   const moved = await findMovedHosts(workspace, replacements, target);
   const amended = new Map([...added, ...moved].map((member) => [member.name, member]));

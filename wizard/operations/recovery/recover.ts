@@ -17,6 +17,7 @@ import {
 import { planRecovery } from '../../rollout/recovery/planner.js';
 import { refusalError } from '../../rollout/recovery/refusals.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
+import { refusePendingMoves } from '../edits/moves.js';
 import { requireAllMembersPlanned } from '../member-state/unplanned.js';
 import type { MembershipOptions } from '../members/add.js';
 import { ClusterObserver } from './observer.js';
@@ -103,6 +104,7 @@ export async function recoverCluster(
   const findBackup = () => (backup ??= request.findBackup());
   const repairs: PlannedRecovery[] = [];
   let failure: unknown;
+  if (replacements.size === 0) await refusePendingMoves(session);
   for (;;) {
     const amendment = await findAmendment(
       openWorkspace(session, await previewPlanEdit(dir, (text) => text)),

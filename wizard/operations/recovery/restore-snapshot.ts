@@ -3,9 +3,12 @@
 import { basename, join } from 'node:path';
 import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
 import { restoredFolder } from '../../dir/layout.js';
+import { noEdit } from '../../dir/plan-store.js';
+import { beginWork } from '../../errors/work.js';
 import type { Workspace } from '../../workspace.js';
+import { changePlan } from '../change-plan.js';
+import { refusePendingMoves } from '../edits/moves.js';
 import { requireAllMembersPlanned } from '../member-state/unplanned.js';
-import { applyPlanFiles } from '../plan-files.js';
 import { type RestoreOptions, type RestoreResult, restoreAllMembers } from '../restore.js';
 import { describeForeignBackup, isForeignStamp, readSnapshotStamp } from './backup-contents.js';
 import { fetchBackup, locateBackup, removeFetchedBackups } from './backup-locations.js';
@@ -29,16 +32,18 @@ export async function restoreCluster(
   { mayReplace, replaceData, onRestored }: ClusterRestore,
 ): Promise<StepAfterRestore> {
   const { dir, runtime } = workspace;
+  await refusePendingMoves(workspace);
   await checkMemberList(workspace);
   const isKubeadm = runtime.layout.kubeadmPki !== undefined;
   if (mayReplace && isKubeadm) await checkHosts(workspace);
   const isDeployed = await runtime.driver.isDeployed(dir);
-  if (mayReplace && isDeployed) await applyPlanFiles(workspace);
+  if (mayReplace && isDeployed) await changePlan(workspace, { edit: noEdit });
   const inherited = await findInheritedAuthorities(workspace, options.file);
 
   const replaces = mayReplace && (isDeployed || (await runtime.driver.inPlace?.hasData(dir)));
   if (replaces) await replaceData();
   else onRestored(await restoreAllMembers(workspace, options));
+  beginWork();
   // The next backups have the snapshot's stamp, until a host writes its own.
   if (inherited.length > 0) await recordClusterAuthorities(dir, inherited);
 

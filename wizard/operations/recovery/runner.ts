@@ -7,11 +7,13 @@ import { withRootClient } from '../../client/client.js';
 import { addLearner, initialClusterFor, removeLearners } from '../../client/membership.js';
 import { readAbandonedHosts, recordAbandonedHosts } from '../../dir/abandoned-hosts.js';
 import { forgetAdoptedMember } from '../../dir/adoption.js';
-import { editPlan, previewPlanEdit } from '../../dir/plan-store.js';
+import { previewPlanEdit } from '../../dir/plan-store.js';
+import { editPlan } from '../../dir/plan-write.js';
 import { rebuildStateSection } from '../../dir/rebuild-record.js';
 import { readRestoreRecord, recordRollback, writeRestoreRecord } from '../../dir/restore-record.js';
 import { waitOptions } from '../../dir/session.js';
 import { copyStagedData, deleteRestoredData, isReplacingData } from '../../dir/staged-data.js';
+import { beginWork } from '../../errors/work.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { DataSource, RecoveryStep } from '../../rollout/recovery/model.js';
@@ -65,6 +67,7 @@ export class RecoveryRunner {
     try {
       for (const step of steps) {
         this.#workspace.signal.throwIfAborted();
+        if (!step.kind.startsWith('check-')) beginWork();
         await this.#runStep(step);
       }
     } finally {

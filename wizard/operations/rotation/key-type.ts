@@ -17,7 +17,7 @@ async function requireCurrentPortal({ plan, dir }: Workspace): Promise<void> {
   const present = await readCertificate(join(dir, portalFolder(member), portalFiles.authority));
   if (certificateKeyType(present) === plan.pki.keyType || !(await isPortalWithoutKeyMoves(plan, dir))) return;
   const upgrade = member === undefined ? 'restart the portal with this release' : command('deploy');
-  const what = "the portal runs an earlier release, which can't move kits to another key type; nothing was changed";
+  const what = "the portal runs an earlier release, which can't move kits to another key type";
   throw new WizardError('rotation', what, { hint: `${upgrade}, then run the same command again` });
 }
 
@@ -30,7 +30,7 @@ async function requireMlDsaMembers({ plan, dir, signal }: Workspace): Promise<vo
     if (signatureAlgorithms.length > 0 && !signatureAlgorithms.some((each) => /ml-?dsa/i.test(each))) unable.push(name);
   }
   if (unable.length === 0) return;
-  const what = `the Node.js of ${unable.join(', ')} does not support ML-DSA; nothing was changed`;
+  const what = `the Node.js of ${unable.join(', ')} does not support ML-DSA`;
   throw new WizardError('rotation', what, { hint: `run the members with ${mlDsaRequirement} first` });
 }
 

@@ -4,6 +4,7 @@ import { type Credentials, type Endpoint, tlsHandshake } from '../../client/hand
 import { type AuthorityContext, withDirAuthority } from '../../dir/authority.js';
 import { readAdoptedServerCas, readTrustBundle } from '../../dir/rotation-stage.js';
 import type { Session } from '../../dir/session.js';
+import { beginWork } from '../../errors/work.js';
 import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
 import { isAdmitted } from '../../probes/admission.js';
 import { probeTimeoutMs } from '../../probes/members.js';
@@ -40,6 +41,7 @@ export const issueProbeCertificate = (
 ): Promise<Credentials> =>
   withDirAuthority(opener, folder, async (authority) => {
     const request = host === undefined ? probe : serverProbe(host);
+    beginWork();
     const { chainPem, keyPem } = await authority.issue({ ...request, keyType: opener.plan.pki.keyType, now });
     return { cert: chainPem, key: keyPem };
   });

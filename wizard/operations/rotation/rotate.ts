@@ -8,6 +8,7 @@ import { recordFoundCertificates } from '../../certificates/ca-history.js';
 import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/managed.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { forgetAdoptedCa } from '../../dir/adopted-ca.js';
+import { unlockCa } from '../../dir/authority.js';
 import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
 import {
   droppedPkiFolder,
@@ -35,6 +36,7 @@ import {
 } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { beginWork } from '../../errors/work.js';
 import { resumeRestart } from '../../rollout/deliver.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
@@ -92,6 +94,8 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
 
   await requireReadyMembers(options, outset);
   const installNextCa = await prepareCaIfNeeded(options, outset);
+  await unlockCa(options);
+  beginWork();
   if (outset.stage === 'none') await recordFoundCertificates(plan, dir, now());
   if (outset.isNewLeak) await recordLeak(options);
   if (outset.stage === 'old-dropped') {
@@ -198,7 +202,7 @@ async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): 
     { text: 'complete it first', command: ['cert', 'rotate-ca', '--finish'] },
     { text: 'or abandon it', command: ['cert', 'rotate-ca', '--cancel'] },
   ];
-  throw new WizardError('rotation', 'a rotation to another CA is in progress; nothing was changed', { hint });
+  throw new WizardError('rotation', 'a rotation to another CA is in progress', { hint });
 }
 
 /** Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as well. */

@@ -101,7 +101,7 @@ async function installUnpacked(session: Session, copies: readonly Version[]): Pr
   const own = { folder: dir, name: dir, lineage: last ?? { sequence: 0 } };
   const relations = copies.map(({ lineage }) => compareCopies(own.lineage, lineage));
   if (relations.every((relation) => relation === 'ahead')) {
-    const what = `${dir} has copy ${own.lineage.sequence}, which is newer than copy ${newest.lineage.sequence}; nothing was changed`;
+    const what = `${dir} has copy ${own.lineage.sequence}, which is newer than copy ${newest.lineage.sequence}`;
     throw new WizardError('stale-dir', what, { hint: 'to use the older copy anyway, pull into an empty folder' });
   }
   const hasCopy = relations[0] === 'same';

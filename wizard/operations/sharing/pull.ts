@@ -48,7 +48,7 @@ export async function findLatestDirCopies(
   }
   const own = signed.filter(({ header }) => fingerprints.includes(fingerprintOf(header)));
   const refuse = (what: string, hint: string): never => {
-    throw new WizardError('files-refused', `${what}; nothing was changed`, { hint });
+    throw new WizardError('files-refused', what, { hint });
   };
   if (signed.length === 0)
     refuse(

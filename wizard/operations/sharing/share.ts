@@ -82,7 +82,7 @@ const describeOutdated = (dir: string, { by, at }: DirCopyHeader): string =>
 async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
   const newer = await findNewerCopy(dir, (await ownHeaders(dir, hosts)).values());
   if (newer === undefined) return;
-  throw new WizardError('stale-dir', `${describeOutdated(dir, newer)}; nothing was changed`, { hint: pullHint() });
+  throw new WizardError('stale-dir', describeOutdated(dir, newer), { hint: pullHint() });
 }
 
 /** For commands that only report. Asks the hosts that can be reached without a prompt. */

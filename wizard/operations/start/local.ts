@@ -6,6 +6,7 @@ import type { Session } from '../../dir/session.js';
 import { isReplacingData } from '../../dir/staged-data.js';
 import { resumeHint, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { beginWork } from '../../errors/work.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { deferredLines } from '../../rollout/describe.js';
 import type { RolloutRequest } from '../../runtime/driver.js';
@@ -90,6 +91,7 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
   if (signal.aborted) throw cancelled();
   report.progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
   const driver = new LocalDriver(options, plan, { members: sound, scopes: new Set(['settings']) });
+  if (sound.length > 0) beginWork();
   try {
     await driver.perform(sound.map(({ name }) => ({ kind: 'start', member: name, scope: 'settings' })));
     const started = sound.flatMap(({ name }) => driver.started.get(name) ?? []);

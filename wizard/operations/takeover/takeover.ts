@@ -3,10 +3,11 @@
 import { rootOf } from '#pki';
 import { readSigningCa } from '../../certificates/ca.js';
 import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
-import { withDirLedger } from '../../dir/authority.js';
+import { unlockCa, withDirLedger } from '../../dir/authority.js';
 import type { PlanEdit } from '../../dir/plan-store.js';
-import { editPlan, previewPlanEdit } from '../../dir/plan-store.js';
+import { previewPlanEdit } from '../../dir/plan-store.js';
 import type { Reporter } from '../../dir/session.js';
+import { beginWork } from '../../errors/work.js';
 import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
 import type { Plan } from '../../plan/plan.js';
 import { changeScopes } from '../../runtime/driver.js';
@@ -18,9 +19,9 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible, pluralize } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
+import { changePlan } from '../change-plan.js';
 import type { Deployment, DeployOptions } from '../deploy/deploy.js';
 import { deploy } from '../deploy/deploy.js';
-import { applyPlanFiles } from '../plan-files.js';
 import { shareDirectives } from './kept-directives.js';
 import type { Account } from './kept-settings.js';
 import { accountForSettings, keptCipherSuites } from './kept-settings.js';
@@ -109,9 +110,14 @@ export async function deployWithTakeover(workspace: Workspace, options: DeployOp
   const preview = await run(await previewPlanEdit(dir, takeover.edit), { dryRun: true });
   if (options.dryRun === true) return preview;
 
-  const plan = await editPlan(dir, takeover.edit);
-  await recordFoundCertificates(plan, dir, now());
-  await importRevocations(workspace, takeover.revocations);
-  await applyPlanFiles(openWorkspace(workspace, plan));
+  const { plan } = await changePlan(workspace, {
+    edit: takeover.edit,
+    async prepare(next) {
+      await unlockCa(next);
+      beginWork();
+      await recordFoundCertificates(next.plan, dir, now());
+      await importRevocations(workspace, takeover.revocations);
+    },
+  });
   return run(plan, { review: async () => {} });
 }

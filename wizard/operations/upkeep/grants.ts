@@ -1,10 +1,9 @@
 import { withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
-import { withRootClient } from '../../client/client.js';
+import { isUnreachable, withRootClient } from '../../client/client.js';
 import { observeOpenConnections, openConnectionWarnings } from '../credentials/connections.js';
 import { updateGrants } from '../credentials/grants.js';
-import { isUnreachable } from '../users/add.js';
 import type { UpkeepTask } from './task.js';
 
 const timeoutMs = 120_000;

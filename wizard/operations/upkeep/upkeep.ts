@@ -9,6 +9,7 @@ import {
   writeUpkeepResults,
 } from '../../dir/upkeep-record.js';
 import { withDir } from '../../errors/hints.js';
+import { beginWork } from '../../errors/work.js';
 import type { Workspace } from '../../workspace.js';
 import { backupTask } from './backups.js';
 import { renewCertificates } from './certificates.js';
@@ -42,6 +43,7 @@ export async function runUpkeep(
 ): Promise<UpkeepResults> {
   const { plan, dir, now, signal } = workspace;
   let results = await readUpkeepResults(dir);
+  beginWork();
   for (const name of upkeepTasksOf(plan)) {
     const before = results[name];
     const did: string[] = [];

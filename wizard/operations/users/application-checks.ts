@@ -6,8 +6,7 @@ import { WizardError } from '../../errors/errors.js';
 import { type ApplicationUser, applications, applicationUsersOf } from '../../plan/applications.js';
 import type { Plan } from '../../plan/plan.js';
 
-const refusal = (what: string, hint: string): WizardError =>
-  new WizardError('answer-refused', `${what}; nothing was changed`, { hint });
+const refusal = (what: string, hint: string): WizardError => new WizardError('answer-refused', what, { hint });
 
 function requireLogin({ application, needsPassword }: ApplicationUser): void {
   if (application !== 'kubernetes' || needsPassword !== true) return;

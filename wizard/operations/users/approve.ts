@@ -23,39 +23,32 @@ import {
   subjectValues,
 } from '#pki';
 import { readStoredCsr } from '../../artifacts/kinds/certificate.js';
+import { unlockCa } from '../../dir/authority.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
-import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { type Plan, type User, usersOf } from '../../plan/plan.js';
+import { beginWork } from '../../errors/work.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { quoteIfNeeded, quoteValue } from '../../util/format.js';
-import { openWorkspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { hasRevokedKit } from '../credentials/certificates.js';
-import { applyPlanFiles } from '../plan-files.js';
-import {
-  type AddedUser,
-  addUserToPlanText,
-  addUserToStore,
-  invalidAnswerError,
-  invalidUserError,
-  recordUserGrants,
-  revokeAccessOfReusedNames,
-} from './add.js';
-import { loginFieldsFor } from './password-login.js';
+import { type AddedUsers, addUsers } from './add.js';
+import { invalidAnswerError } from './refusals.js';
 
 interface Approval {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
   readonly csr: CertificateRequest;
   readonly roles: readonly string[];
+  readonly permissions: readonly PlanPermission[];
   /** When the roles end, in the plan's format. */
   readonly until?: string | undefined;
 }
 
-interface Approved extends AddedUser {
+interface Approved extends AddedUsers {
+  readonly name: string;
   readonly fingerprint: string;
   readonly spoken: string;
 }
@@ -71,36 +64,15 @@ export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
  * @throws WizardError `plan-missing`, `plan-refused`, `answer-refused`, `busy` · PkiError `request-unreadable`,
  * `request-refused` with all reasons, `key-compromised`, `file-exists`, or a file system error
  */
-export async function approveCsr(session: Session, { csr, roles, until }: Approval): Promise<Approved> {
-  const { dir, signal } = session;
-  const now = session.now();
-  const before = await previewPlanEdit(dir, (text) => text);
-  const login = await loginFieldsFor(openWorkspace(session, before), [nameOf(csr, before)]);
-  const userOf = (plan: Plan): User => ({
-    name: nameOf(csr, plan),
-    roles,
-    ...(until !== undefined && { until: Object.fromEntries(roles.map((role) => [role, until])) }),
-    password: false,
-    key: 'elsewhere',
-    ...login,
-  });
-  const edit: PlanEdit = (text, plan) => addUserToPlanText(text, plan, userOf(plan));
-  return withLock(dir, { signal }, async () => {
-    const next = await previewPlanEdit(dir, edit, invalidUserError);
-    const user = userOf(next);
-    await check(csr, next, user, dir, now);
-    const compromised = await requireRevocationRecords(dir);
-    refuseCompromisedKey(compromised, csr.publicKey, user.name);
-    await checkEarlierRequest(dir, user.name, csr, compromised);
-    await revokeAccessOfReusedNames(session, edit, [user], 'portal', now);
-    await placeRequest(dir, user.name, csr);
-    const workspace = openWorkspace(session, await editPlan(dir, edit, invalidUserError));
-    await applyPlanFiles(workspace, { users: [user.name] });
-    const publicKey = await requireCertifiedKey(dir, user.name, csr);
-    const added = await addUserToStore(workspace, user, now);
-    if (added.store.reached) await recordUserGrants(workspace, [user], now);
-    return { ...added, ...fingerprintsOf({ publicKey }) };
-  });
+export async function approveCsr(workspace: Workspace, { csr, ...access }: Approval): Promise<Approved> {
+  const { plan, dir, now } = workspace;
+  const name = nameOf(csr, plan);
+  await check(csr, plan, name, dir, now());
+  const compromised = await requireRevocationRecords(dir);
+  refuseCompromisedKey(compromised, csr.publicKey, name);
+  await checkEarlierRequest(dir, name, csr, compromised);
+  const added = await addUsers(workspace, { name, ...access }, { placeCsr: () => placeRequest(workspace, name, csr) });
+  return { ...added, name, ...fingerprintsOf({ publicKey: await requireCertifiedKey(dir, name, csr) }) };
 }
 
 const fingerprintsOf = ({ publicKey }: Pick<CertificateRequest, 'publicKey'>) => ({
@@ -151,7 +123,7 @@ function nameOf(csr: CertificateRequest, plan: Plan): string {
 }
 
 /** Checks the request against the CA's policy before anything is written. Needs only the CA certificate, not the key. */
-async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: string, now: Date): Promise<void> {
+async function check(csr: CertificateRequest, plan: Plan, name: string, dir: string, now: Date): Promise<void> {
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state === 'broken' || authority.state === 'waiting') throw authority.error;
   if (authority.state === 'absent') {
@@ -175,7 +147,7 @@ async function checkEarlierRequest(
   if (await hasRevokedKit(dir, name)) {
     if (keyIdOf(await readCertifiedKey(dir, name)) !== keyIdOf(csr.publicKey)) return;
     throw invalidAnswerError(
-      `${csr.where} has the key for which ${name}'s certificate is revoked; nothing was changed`,
+      `${csr.where} has the key for which ${name}'s certificate is revoked`,
       `ask the user for a request with a new key; to certify this one again: ${command('cert renew', name)}`,
     );
   }
@@ -186,7 +158,10 @@ async function checkEarlierRequest(
   throw new PkiError('file-exists', `another request of ${name} was approved before: ${path}`, { path, hint });
 }
 
-async function placeRequest(dir: string, name: string, csr: CertificateRequest): Promise<void> {
+async function placeRequest(workspace: Workspace, name: string, csr: CertificateRequest): Promise<void> {
+  const { dir } = workspace;
+  await unlockCa(workspace);
+  beginWork();
   const path = join(dir, kitFiles(name).csr);
   await ensureFolder(join(dir, kitFolder(name)));
   if ((await readTextIfPresent(path)) !== csr.pem) await replaceFile(path, csr.pem, publicMode);

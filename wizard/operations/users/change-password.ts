@@ -9,7 +9,7 @@ import { currentAdoptedUsers } from '../../dir/adoption.js';
 import { kitFiles } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
 import { generatePassword, readPassword } from '../../dir/passwords.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import type { PlanEdit } from '../../dir/plan-store.js';
 import { moveToRetired } from '../../dir/set-aside.js';
 import { WizardError } from '../../errors/errors.js';
 import { withLogin, withUser } from '../../plan/edit-text.js';
@@ -17,13 +17,13 @@ import { kitUsersOf, type Plan, type User, usersOf } from '../../plan/plan.js';
 import { probeMembers } from '../../probes/members.js';
 import type { Verification } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { openWorkspace, type Workspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
+import { changePlan } from '../change-plan.js';
 import { ensureHistory } from '../credentials/end.js';
+import { updateGrants } from '../credentials/grants.js';
 import { observeStore, tryAsRoot } from '../credentials/observe.js';
 import { signsInByPasswordOnly, writePasswordFile } from '../credentials/password.js';
 import { newPasswordProbe, oldPasswordProbe } from '../credentials/password-probes.js';
-import { applyPlanFiles } from '../plan-files.js';
-import { syncUserToStore } from './add.js';
 
 export interface PasswordChange {
   readonly password: string;
@@ -48,10 +48,22 @@ function loginEdit(user: User, needsPassword: boolean): PlanEdit {
       : withUser(text, { ...user, ...login });
 }
 
-async function saveInKit(workspace: Workspace, name: string, password: string, edit: PlanEdit): Promise<void> {
+async function saveInKit(
+  workspace: Workspace,
+  name: string,
+  password: string,
+  edit: PlanEdit,
+  setInStore?: () => Promise<void>,
+): Promise<void> {
   const { dir } = workspace;
-  await writePasswordFile(dir, name, password);
-  await applyPlanFiles(openWorkspace(workspace, await editPlan(dir, edit)), { users: [name] });
+  await changePlan(workspace, {
+    edit,
+    scope: { users: [name], endsAccess: true },
+    async prepare() {
+      await setInStore?.();
+      await writePasswordFile(dir, name, password);
+    },
+  });
 }
 
 /** Gives a kit the password that the store already has, if the kit needs or has one. Needs DIR's lock. */
@@ -94,18 +106,22 @@ async function change(workspace: Workspace, name: string, password: string): Pro
   const planned = findPlannedUser(plan, name);
   const kitUser = findKitUser(plan, name);
   const edit = kitUser && loginEdit(kitUser, await signsInByPasswordOnly(workspace));
-  if (edit !== undefined) await previewPlanEdit(dir, edit);
+
   const file = kitUser && join(dir, kitFiles(name).password);
   const previous = file && (await readPassword(file));
 
   // The store comes first, because it may refuse. Only the plan can restore a user whose recreation is interrupted.
   const mayRecreate = planned !== undefined;
-  await withRootClient(plan, dir, ({ auth }) => setPassword(auth, { user: name, password, mayRecreate }, dir, signal));
-  if (edit !== undefined) await saveInKit(workspace, name, password, edit);
+  const setInStore = () =>
+    withRootClient(plan, dir, ({ auth }) => setPassword(auth, { user: name, password, mayRecreate }, dir, signal));
+  await (edit === undefined ? setInStore() : saveInKit(workspace, name, password, edit, setInStore));
   // `apply` would end a password that is in a file, but not in the plan.
-  else if (planned !== undefined) await moveToRetired(dir, kitFiles(name).password, now());
+  if (edit === undefined && planned !== undefined) await moveToRetired(dir, kitFiles(name).password, now());
   // Completes an interrupted recreation.
-  if (planned !== undefined && roles.length === 0) await syncUserToStore(workspace, planned);
+  if (planned !== undefined && roles.length === 0)
+    await withRootClient(plan, dir, (client) =>
+      updateGrants(client, { plan, dir, signal, now: now() }, { level: 'add', users: [name] }),
+    );
   await ensureHistory(workspace);
   await openHistoryFile(dir).record([{ kind: 'password-replaced', user: name, by: currentUsername() }], now());
 

@@ -9,19 +9,16 @@ import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.js';
 import { withDirLedger } from '../../dir/authority.js';
 import { issuedFolder } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
-import { editPlan } from '../../dir/plan-store.js';
-import { withGrants, withUser } from '../../plan/edit-text.js';
+import { withGrants, withRole, withUser } from '../../plan/edit-text.js';
 import type { Plan, Role } from '../../plan/plan.js';
+import { checkGatewayUsers, checkNamelessCertificate } from '../../probes/gateway-user.js';
 import { type Probe, tryRead } from '../../probes/members.js';
 import { tryCertificateSignIn } from '../../probes/users.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
 import { distinctClients, readClientCertificates } from '../adopt/clients.js';
 import { type ObservedPort, observePorts } from '../adopt/presented.js';
-import { applyPlanFiles } from '../plan-files.js';
-import { withProposedRole } from './own-role.js';
+import { changePlan } from '../change-plan.js';
 
 export interface ExistingClient extends KnownClient {
   readonly state: 'valid' | 'expired' | 'revoked';
@@ -100,7 +97,8 @@ export const roleNameOf = ({ role }: ClientUser): string => (typeof role === 'st
 
 function withClientUser(before: string, plan: Plan, user: ClientUser): string {
   const { name, role, usesHttp } = user;
-  const text = withProposedRole(before, plan, typeof role === 'string' ? undefined : role);
+  const isNew = typeof role !== 'string' && plan.access.roles.every((each) => each.name !== role.name);
+  const text = isNew ? withRole(before, role) : before;
   const roles = [roleNameOf(user)];
   if (plan.access.users.some((each) => each.name === name)) return withGrants(text, { name, roles });
   return withUser(text, usesHttp ? { name, roles, password: true } : { name, roles, key: 'existing' });
@@ -108,12 +106,15 @@ function withClientUser(before: string, plan: Plan, user: ClientUser): string {
 
 /** Adds the users to the plan. Only a client of the HTTP gateway gets a kit, for its password. */
 export async function planClientUsers(workspace: Workspace, users: readonly ClientUser[]): Promise<void> {
-  const { dir, signal } = workspace;
-  await withLock(dir, { signal }, async () => {
-    for (const user of users) {
-      const plan = await editPlan(dir, (text, before) => withClientUser(text, before, user));
-      await applyPlanFiles(openWorkspace(workspace, plan), { users: [user.name] });
-    }
+  if (users.length === 0) return;
+  const names = users.map(({ name }) => name);
+  await changePlan(workspace, {
+    edit: (original, plan) => users.reduce((text, user) => withClientUser(text, plan, user), original),
+    scope: { users: names },
+    async prepare(next) {
+      await checkGatewayUsers(next, names);
+      if (users.some(({ usesHttp }) => usesHttp)) await checkNamelessCertificate(next);
+    },
   });
 }
 

@@ -1,25 +1,19 @@
-// Decides what an invitation changes in the plan.
+// Decides what an invitation changes. Pure.
 
-import { isDeepStrictEqual } from 'node:util';
-import type { AccessFacts } from '../../access/desired/facts.js';
+import { endOf } from '../../access/difference.js';
 import type { Owner } from '../../access/history/log.js';
-import { synchronizePortal } from '../../access/records/synchronize.js';
-import { requireIssuable } from '../../certificates/plan-edits.js';
-import { type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
-import type { Session } from '../../dir/session.js';
+import { resultingAccess, type UserAccess } from '../../access/resulting.js';
 import { command } from '../../errors/hints.js';
-import { withGrants, withoutRole, withRole } from '../../plan/edit-text.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { rootUserAndRole, type User } from '../../plan/plan.js';
-import { userNameRule } from '../../plan/rules.js';
 import { activeRoles, endDatesOf, grantExpiry, parseExpiry } from '../../plan/until.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { reopenWorkspace, type Workspace } from '../../workspace.js';
-import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from '../credentials/name-owner.js';
-import { addUserToPlanText, invalidAnswerError, invalidUserError, requireUser } from './add.js';
-import { resolveRoles, withProposedRole } from './own-role.js';
-import { readAllAccess } from './roles.js';
-import { findReplacedAccess, findUnjoinedUsers, type ReplacedAccess } from './unused-invitation.js';
+import { nameOwnedError, refuseLookAlikes } from '../credentials/name-owner.js';
+import { AccessDecision } from './decision.js';
+import { haveSameRoles, mergeUser, requireValidName } from './new-user.js';
+import { ownRolesOf, resolveRoles } from './own-role.js';
+import { invalidAnswerError, requireUser } from './refusals.js';
+import type { AccessState } from './state.js';
 
 export interface Invitee {
   readonly name: string;
@@ -35,75 +29,74 @@ export interface Invitee {
 
 export const givesAccess = ({ roles, permissions = [] }: Invitee): boolean => roles.length + permissions.length > 0;
 
-const setsEndDate = ({ until, isPermanent }: Invitee): boolean => until !== undefined || isPermanent === true;
+export const setsEndDate = ({ until, isPermanent }: Invitee): boolean => until !== undefined || isPermanent === true;
 
-export interface InviteeChanges {
-  /** It can be applied before or after `replaced` has ended. */
-  readonly edit: PlanEdit;
-  readonly replaced: readonly ReplacedAccess[];
+/** What the portal's records say about the names. */
+export interface KnownInvitees {
+  /** What decides the roles of the users that the plan lacks. */
+  readonly owners: ReadonlyMap<string, 'sign-in' | 'request'>;
+  /** The users whose new invitation replaces the access of an unused one. */
+  readonly replaced: ReadonlySet<string>;
 }
 
-/**
- * Validates the invitees before anything is changed.
- * @throws WizardError `answer-refused`
- */
-export async function checkInvitees(session: Session, invitees: readonly Invitee[]): Promise<InviteeChanges> {
-  const { dir } = session;
-  const workspace = await reopenWorkspace(session);
-  const { plan } = workspace;
-  const view = await synchronizePortal(plan, dir, session.now());
-  const owners = ownersOutsidePlan(plan, view);
-  refuseLookAlikes(
-    plan,
-    invitees.map(({ name }) => name),
-    owners,
-  );
-  const changing = invitees.filter((each) => givesAccess(each) || setsEndDate(each)).map(({ name }) => name);
-  const unjoined = await findUnjoinedUsers(workspace, view, changing);
-  const edits: PlanEdit[] = [];
-  const replaced: ReplacedAccess[] = [];
-  let facts: AccessFacts | undefined;
+/** @throws WizardError `answer-refused` */
+export function decideInvitations(
+  state: AccessState,
+  invitees: readonly Invitee[],
+  { owners, replaced }: KnownInvitees,
+): AccessDecision {
+  const names = invitees.map(({ name }) => name);
+  refuseLookAlikes(state.plan, names, owners);
+  const decision = new AccessDecision(state);
   for (const invitee of invitees) {
-    const { name } = invitee;
-    checkName(invitee, owners.get(name));
-    if (!unjoined.has(name)) {
-      edits.push(await planAddition(workspace, invitee, owners.has(name)));
-      continue;
-    }
-    facts ??= await readAllAccess(workspace);
-    const roles = givesAccess(invitee) ? invitee.roles : requireUser(plan, name).roles;
-    const earlier = findReplacedAccess(plan, facts, name, roles);
-    edits.push(await planReplacement(workspace, { ...invitee, roles }, earlier));
-    replaced.push(earlier);
+    checkName(invitee, owners.get(invitee.name));
+    if (replaced.has(invitee.name)) replaceAccess(decision, invitee);
+    else addInvitee(decision, invitee, owners.has(invitee.name));
   }
-  const edit: PlanEdit = (original, present) => edits.reduce((text, each) => each(text, present), original);
-  await requireIssuable(dir, await previewPlanEdit(dir, edit, invalidUserError), workspace.now());
-  return { edit, replaced };
+  return decision;
+}
+
+/** A file may be older than the last decision about a user. @returns why its row is left out, if it is */
+export function findLaterDecision(
+  { facts }: AccessState,
+  row: Invitee,
+  lastEvent: string | undefined,
+): string | undefined {
+  const planned = facts.plan?.users.get(row.name);
+  if (planned === undefined)
+    return facts.removals.has(row.name) && !facts.store.people?.has(row.name) ? 'was removed' : undefined;
+  if (lastEvent === 'withdrawn') return 'had an invitation, which was withdrawn';
+  if (givesAccess(row) && !haveSameRoles(planned, row)) return `has other roles: ${planned.roles.join(', ') || 'none'}`;
+  if (planned.roles.length > 0 && activeRoles(planned, facts.now).length === 0) return 'had access, which has ended';
+  const differs = (role: string): boolean => endOf(grantExpiry(planned, role)) !== endOf(row.until);
+  return setsEndDate(row) && planned.roles.some(differs) ? 'has another end date' : undefined;
 }
 
 /** For a new user, or another device of an existing one. */
-async function planAddition(workspace: Workspace, invitee: Invitee, hasOtherOwner: boolean): Promise<PlanEdit> {
+function addInvitee(decision: AccessDecision, invitee: Invitee, hasOtherOwner: boolean): void {
   const { name } = invitee;
-  const planned = workspace.plan.access.users.find((user) => user.name === name);
-  const { roles, newRole } = await resolveRoles(workspace, invitee);
-  if (planned !== undefined) checkPlannedUser({ ...invitee, roles }, planned, workspace.now());
-  if (roles.length === 0) {
-    checkAnotherDevice(invitee, planned, hasOtherOwner);
-    return (text) => text;
+  const { facts } = decision.state;
+  const planned = decision.user(name);
+  const roles = resolveRoles(decision, invitee);
+  if (planned !== undefined) checkPlannedUser({ ...invitee, roles }, planned, facts.now);
+  if (roles.length > 0) {
+    const ends = setsEndDate(invitee) && { until: endDatesOf(roles, invitee.until) };
+    decision.putUser(mergeUser(planned, { name, roles, ...ends, password: false, key: 'portal' }));
+    return;
   }
-  const ends = setsEndDate(invitee) && { until: endDatesOf(roles, invitee.until) };
-  const user: User = { name, roles, ...ends, password: false, key: 'portal' };
-  return (text, plan) => addUserToPlanText(withProposedRole(text, plan, newRole), plan, user);
+  checkAnotherDevice(invitee, planned, hasOtherOwner);
+  if (planned !== undefined && !facts.store.users.has(name)) decision.putUser(planned);
+  else if (planned !== undefined) decision.granted.set(name, []);
 }
 
 /** Correcting a prefix must not make temporary access permanent, so a new role ends with the last of the old ones. */
 function inheritEndDates(
   planned: User,
   roles: readonly string[],
-  { lastEndDate }: ReplacedAccess,
+  { proposedUntil, endedAt }: UserAccess,
 ): Readonly<Record<string, string>> {
   const dates = Object.values(planned.until ?? {}).sort((a, b) => parseExpiry(a) - parseExpiry(b));
-  const last = dates.length === planned.roles.length ? (dates.at(-1) ?? lastEndDate) : undefined;
+  const last = dates.length === planned.roles.length ? (dates.at(-1) ?? proposedUntil ?? endedAt) : undefined;
   return Object.fromEntries(
     roles.flatMap((role) => {
       const until = planned.roles.includes(role) ? grantExpiry(planned, role) : last;
@@ -112,29 +105,29 @@ function inheritEndDates(
   );
 }
 
-async function planReplacement(workspace: Workspace, invitee: Invitee, earlier: ReplacedAccess): Promise<PlanEdit> {
-  const { deleted } = earlier;
+function replaceAccess(decision: AccessDecision, invitee: Invitee): void {
+  const { plan, facts } = decision.state;
   const { name } = invitee;
-  const { roles, newRole } = await resolveRoles(workspace, invitee, deleted);
-  const planned = requireUser(workspace.plan, name);
-  const until = setsEndDate(invitee) ? endDatesOf(roles, invitee.until) : inheritEndDates(planned, roles, earlier);
-  if (roles.length > 0 && activeRoles({ roles, until }, workspace.now()).length === 0)
+  const planned = requireUser(plan, name);
+  const named = givesAccess(invitee) ? invitee.roles : planned.roles;
+  for (const role of ownRolesOf(plan, facts, name)) if (!named.includes(role)) decision.deleteRole(role);
+  const roles = resolveRoles(decision, { ...invitee, roles: named });
+  const present = resultingAccess(facts, name);
+  const until = setsEndDate(invitee) ? endDatesOf(roles, invitee.until) : inheritEndDates(planned, roles, present);
+  if (roles.length > 0 && activeRoles({ roles, until }, facts.now).length === 0)
     throw invalidAnswerError(
-      `the access in the earlier invitation of ${name} has ended; nothing was changed`,
+      `the access in the earlier invitation of ${name} has ended`,
       'add --until DATE, or --until never',
     );
-  return (original, plan) => {
-    const text = withGrants(deleted.reduce(withoutRole, original), { name, roles, until });
-    const reusesName = newRole !== undefined && deleted.includes(newRole.name);
-    return reusesName ? withRole(text, newRole) : withProposedRole(text, plan, newRole);
-  };
+  const earlier = [...planned.roles, ...present.roles.flatMap(({ role, source }) => (source === 'plan' ? role : []))];
+  for (const role of new Set(earlier)) if (!roles.includes(role)) decision.revokeRole(name, role);
+  decision.putUser({ ...planned, roles, until });
 }
 
 /** @param owner what decides the roles of an existing user with this name, if the plan does not */
 function checkName(invitee: Invitee, owner: Owner | undefined): void {
   const { name } = invitee;
-  const finding = userNameRule(name);
-  if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
+  requireValidName(name);
   if (name === rootUserAndRole)
     throw invalidAnswerError("root can't be invited", 'quorate signs in as root with the kit in DIR');
   if (owner === 'sign-in' || (owner === 'request' && givesAccess(invitee))) throw nameOwnedError(name, owner);
@@ -145,10 +138,10 @@ function checkPlannedUser(invitee: Invitee, planned: User, now: Date): void {
   const { name, roles } = invitee;
   if (planned.roles.length > 0 && activeRoles(planned, now).length === 0)
     throw invalidAnswerError(
-      `${name} is a user whose roles have all ended; nothing was changed`,
+      `${name} is a user whose roles have all ended`,
       `to give them and their devices access again: ${command('user grant', name, 'ROLE')}; for another person, first ${command('user remove', name)}`,
     );
-  if (roles.length > 0 && !isDeepStrictEqual(roles.toSorted(), planned.roles.toSorted()))
+  if (roles.length > 0 && !haveSameRoles(invitee, planned))
     throw invalidAnswerError(
       `the plan already has the user ${name}, with the roles ${planned.roles.join(', ') || 'none'}`,
       `for another person, choose another name; for more access: ${command('user grant', name, 'ROLE')}, or ${command('user grant', name, '--read', 'PREFIX')}`,
@@ -156,7 +149,7 @@ function checkPlannedUser(invitee: Invitee, planned: User, now: Date): void {
   const ended = roles.find((role) => !activeRoles(planned, now).includes(role));
   if (ended !== undefined && setsEndDate(invitee))
     throw invalidAnswerError(
-      `the role ${quoteIfNeeded(ended)} of ${name} has ended, and an invitation does not restore it; nothing was changed`,
+      `the role ${quoteIfNeeded(ended)} of ${name} has ended, and an invitation does not restore it`,
       `for another device: ${command('invite', name)}; to restore the role: ${command('user grant', name, ended, '--until', 'DATE')}`,
     );
 }

@@ -1,21 +1,19 @@
-// Turns what was asked for a user into their entry in the plan.
+// Turns what was asked for a user into their entry in the plan. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { signsIn } from '../../access/passwords.js';
-import { withRootClient } from '../../client/client.js';
-import { isAdopted } from '../../dir/adoption.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { type ApplicationName, applicationNames, applications } from '../../plan/applications.js';
+import { type ApplicationName, applicationNames, applications, isGatewayUser } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
-import { type Plan, type Role, rootUserAndRole, type User } from '../../plan/plan.js';
+import { invitedUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
+import { userNameRule } from '../../plan/rules.js';
 import { endDatesOf } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
-import { observeStore } from '../credentials/observe.js';
-import { invalidAnswerError } from './add.js';
+import { AccessDecision } from './decision.js';
 import { resolveRoles } from './own-role.js';
+import { invalidAnswerError } from './refusals.js';
+import type { AccessState } from './state.js';
 
 export interface UserRequest {
   readonly name: string;
@@ -53,55 +51,87 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
   return { ...request, permissions: preset.permissions };
 }
 
-/** While auth is disabled, no password is in use. @throws WizardError `answer-refused` */
-async function requirePresentPassword({ plan, dir, signal }: Workspace, name: string, password: string): Promise<void> {
-  if ((await withRootClient(plan, dir, ({ auth }) => signsIn(auth, name, password, signal))) !== false) return;
+export const haveSameRoles = (one: Pick<User, 'roles'>, other: Pick<User, 'roles'>): boolean =>
+  isDeepStrictEqual(one.roles.toSorted(), other.roles.toSorted());
+
+/** @throws WizardError `answer-refused` */
+export function requireValidName(name: string): void {
+  const finding = userNameRule(name);
+  if (finding === undefined) return;
+  const byHand =
+    'for a client whose certificate has this name, use etcdctl user add --no-password and etcdctl user grant-role';
+  const hint = finding.hint ?? 'choose another name';
+  throw invalidAnswerError(finding.what, /[ :]/.test(name) ? `${hint}; ${byHand}` : hint);
+}
+
+/** The entry of a user who may exist already. @throws WizardError `answer-refused` if they differ from the request */
+export function mergeUser(known: User | undefined, user: User): User {
+  if (known === undefined) return user;
+  // This gives an existing client a kit.
+  if (known.key === 'existing' && haveSameRoles(known, user)) return { until: known.until ?? {}, ...user };
+  return updateKnownUser(known, user);
+}
+
+/** A repeated command may change end dates, and complete the kit for an application. */
+function updateKnownUser(known: User, user: User): User {
+  const { name, application, until } = user;
+  const exists = `the plan already has the user ${name}`;
+  if (user.password && !known.password && !isGatewayUser(user))
+    throw invalidAnswerError(`${exists}, without a password`, `to set one: ${command('user passwd', name)}`);
+  if (user.longLived && !known.longLived)
+    throw invalidAnswerError(exists, `add "longLived: true" to the entry in the plan, then run ${command('apply')}`);
+  if (!haveSameRoles(known, user))
+    throw invalidAnswerError(
+      `${exists}, with the roles ${known.roles.join(', ') || 'none'}`,
+      `${command('user grant')} and ${command('user revoke')} change them`,
+    );
+  const dated = until === undefined ? known : { ...known, until };
+  if (application === undefined || application === known.application) return dated;
+  if (known.application !== undefined)
+    throw invalidAnswerError(`${exists}, for ${known.application}`, 'choose another name');
+  return { ...dated, application, password: known.password || user.password };
+}
+
+/** @throws WizardError `answer-refused` */
+function refuseInvitedUser(plan: Plan, name: string): void {
+  if (!invitedUsersOf(plan).some((user) => user.name === name)) return;
   throw invalidAnswerError(
-    `the store already has a user ${name}, who does not sign in with this password; nothing was changed`,
-    `check the password; to replace the one in use, first run ${command('user passwd', name, '--password-stdin')}`,
+    `${name} was invited, and gets client kits from the portal`,
+    `for another person, choose another name. For another device: ${command('invite', name)}; for another role: ${command('user grant', name, 'ROLE')}`,
   );
 }
 
-/** The store does not reveal whether a user that Quorate did not create has a password. @throws WizardError `answer-refused` */
-async function refuseReplacedPassword(
-  workspace: Workspace,
-  names: readonly string[],
-  given: string | undefined,
-): Promise<void> {
-  const observed = await observeStore(workspace, { users: names, roles: [] });
-  const wasAdopted = await isAdopted(workspace.dir);
-  const mayHavePassword = (name: string): boolean => {
-    const planned = workspace.plan.access.users.find((user) => user.name === name);
-    return planned === undefined || (wasAdopted && !planned.password);
-  };
-  const taken = names.find((name) => 'store' in observed && observed.store.users.has(name) && mayHavePassword(name));
-  if (taken === undefined) return;
-  if (given !== undefined) return requirePresentPassword(workspace, taken, given);
-  throw invalidAnswerError(
-    `the store already has a user ${taken}, and the kit's password would replace any that it uses; nothing was changed`,
-    'choose another name, give its present password with --password-stdin, or replace it with --password',
-  );
-}
-
-/** Changes nothing. @param names all users who get such an entry */
-export async function describeNewUser(
-  workspace: Workspace,
+/**
+ * Several users share the role of the first.
+ * @param fields what else their entries need
+ * @throws WizardError `answer-refused`
+ */
+export function decideNewUsers(
+  state: AccessState,
   request: UserRequest,
-  names: readonly string[] = [request.name],
-): Promise<{ readonly user: User; readonly newRole: Role | undefined }> {
-  const { name, application, until, isPermanent, password, longLived } = request;
-  const { roles, newRole } = await resolveRoles(workspace, withUsualAccess(workspace.plan, request));
-  const needsPassword = application !== undefined && applications[application].usesGateway === true;
-  const given = typeof password === 'string' ? password : undefined;
-  if (given !== undefined || (needsPassword && password !== true))
-    await refuseReplacedPassword(workspace, names, given);
-  const user: User = {
-    name,
-    roles,
-    ...((until !== undefined || isPermanent) && { until: endDatesOf(roles, until) }),
-    ...(longLived && { longLived }),
-    ...(application && { application }),
-    password: Boolean(password) || needsPassword,
-  };
-  return { user, newRole };
+  names: readonly string[],
+  fields: Partial<User>,
+): AccessDecision {
+  const { application, until, isPermanent, password, longLived } = request;
+  const decision = new AccessDecision(state);
+  const roles = resolveRoles(decision, withUsualAccess(state.plan, request));
+  for (const name of names) {
+    requireValidName(name);
+    if (name === rootUserAndRole) throw invalidAnswerError('the user root always exists', 'choose another name');
+    refuseInvitedUser(state.plan, name);
+    const user: User = {
+      name,
+      roles,
+      ...((until !== undefined || isPermanent) && { until: endDatesOf(roles, until) }),
+      ...(longLived && { longLived }),
+      ...(application && { application }),
+      password: Boolean(password) || usesGateway(request),
+      ...fields,
+    };
+    decision.putUser(mergeUser(decision.user(name), user));
+  }
+  return decision;
 }
+
+export const usesGateway = ({ application }: UserRequest): boolean =>
+  application !== undefined && applications[application].usesGateway === true;

@@ -1,42 +1,44 @@
 import assert from 'node:assert';
 import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
+import type { Ledger } from '#pki';
+import type { AccessDifference } from '../../access/access-difference.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
 import { accessLog, approvedUsers } from '../../access/history/log.js';
 import { syncPortalRecords } from '../../access/records/administration.js';
 import { readRoster } from '../../access/records/roster.js';
+import { synchronizePortal } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
-import { withRootClient } from '../../client/client.js';
+import { isUnreachable, withRootClient } from '../../client/client.js';
 import { readRolePermissions } from '../../client/permissions.js';
 import { withDirLedger } from '../../dir/authority.js';
 import { kitFolder } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
 import { findNameRisks } from '../../dir/name-risks.js';
-import { editPlan, type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
 import { moveToRetired } from '../../dir/set-aside.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
+import { quoteIfNeeded } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
-import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
 import { certificatesIssuedTo } from '../credentials/certificates.js';
 import { closeConnections } from '../credentials/connections.js';
 import { endCredentials } from '../credentials/end.js';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../credentials/list.js';
-import { deleteRemovalRecord } from '../credentials/revoke.js';
 import type { StoreDeletion } from '../credentials/store-users.js';
 import { verifyEndedCredentials } from '../credentials/verify.js';
 import { deliverRevocations } from '../deliver-certificates.js';
-import { applyPlanFiles } from '../plan-files.js';
-import { isUnreachable } from './add.js';
+import { commitAccess } from './commit.js';
+import { AccessDecision } from './decision.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
-import { removeOwnRoles } from './roles.js';
+import { ownRolesOf } from './own-role.js';
+import { type AccessState, readOfflineState, readStateOfUsers } from './state.js';
 
 const timeoutMs = 10_000;
 
@@ -61,6 +63,7 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   /** Where the client kit was moved. */
   readonly kit: string | undefined;
   readonly plan: Plan;
+  readonly difference: readonly AccessDifference[];
 }
 
 /**
@@ -80,47 +83,76 @@ export function requireRemovableName(name: string): void {
       "can't remove root: quorate signs in as this user",
       `to revoke a certificate of root, use ${command('cert revoke')}`,
     );
-  // The name is part of a path that is moved.
-  const finding = userNameRule(name);
-  if (finding !== undefined) throw usageError(finding.what);
 }
 
-async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
+/** A store that does not respond may have any user. @throws WizardError `usage`, `no-such-user` */
+async function requireKnownUser(workspace: Workspace, state: AccessState, name: string, now: Date): Promise<void> {
   const { plan, dir } = workspace;
-  requireRemovableName(name);
-  const edit: PlanEdit = (text) => withoutUser(text, name);
-  await previewPlanEdit(dir, edit);
-  const isDeclared = usersOf(plan).some((user) => user.name === name);
-  const hasCa = !(await needsCaImport(plan, dir));
-  const { users, removed } = await readRoster(plan, dir, now);
-  const wasRequested = approvedUsers(await openHistoryFile(dir).read()).has(name);
-  const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
+  const { facts, history, unreachable } = state;
+  if (facts.store.users.has(name) || facts.removals.has(name)) return;
+  const finding = userNameRule(name);
+  if (finding !== undefined) throw usageError(finding.what);
+  const recorded = [...usersOf(plan), ...(await readRoster(plan, dir, now)).users].map((user) => user.name);
+  const known = [...recorded, ...approvedUsers(history).keys(), ...activeGrants(history).map(({ user }) => user)];
+  if (unreachable !== undefined || known.includes(name) || facts.store.people?.has(name)) return;
+  await synchronizePortal(plan, dir, now);
+  const wasIssued = (ledger: Ledger): boolean => certificatesIssuedTo(ledger, { name, plan }, now).length > 0;
+  if (!(await needsCaImport(plan, dir)) && (await withDirLedger({ dir }, wasIssued))) return;
+  const hint = didYouMean(name, known) ?? `${command('user list')} shows all users`;
+  throw new WizardError('no-such-user', `there is no user ${name} in the plan, the ledger or the store`, { hint });
+}
+
+/** Only the store knows all holders of a role. Pure. */
+export function decideUserRemoval(state: AccessState, name: string): AccessDecision {
+  const decision = new AccessDecision(state);
+  decision.users.set(name, undefined);
+  for (const role of state.unreachable === undefined ? ownRolesOf(state.plan, state.facts, name) : []) {
+    decision.deleteRole(role);
+    decision.notes.push(`removed the role ${quoteIfNeeded(role)}, which only ${name} had`);
+  }
+  return decision;
+}
+
+/** The steps before the plan's change, so that a repeated call finds the user there. */
+async function endAccess(workspace: Workspace, name: string) {
+  const { plan, engine, runtime } = workspace;
   const ended = await endCredentials(workspace, { kind: 'users', names: [name], fromStore: true });
-  const { result: revoked, later, listed, delivered, complete } = ended;
   const deletion = ended.store;
   assert(deletion);
   const store = storeOutcome(deletion);
   const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
-  const { leases, unseen, leasesError } = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
-  if (store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(workspace, name, now);
-  const wasIssued = async () =>
-    hasCa && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0);
-  if (store === 'not-there' && !isDeclared && !(await wasIssued())) {
-    const what = `there is no user ${name} in the plan, the ledger or the store`;
-    const logged = activeGrants(await openHistoryFile(dir).read()).map(({ user }) => user);
-    const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...logged]);
-    throw new WizardError('no-such-user', what, { hint: meant ?? `${command('user list')} shows all users` });
-  }
+  const search = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
-  const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
+  const mayWatch = store === 'removed' || (store === 'not-there' && usersOf(plan).some((user) => user.name === name));
   // On servers, a restart needs a separate confirmation.
-  const restarts = mayWatch && workspace.runtime.driver.control === 'processes';
-  const watchesEnded = workspace.engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
-  const edited = openWorkspace(workspace, await editPlan(dir, edit));
-  const kit = await moveToRetired(dir, kitFolder(name), now);
-  await applyPlanFiles(edited, { users: [name] });
+  const restarts = mayWatch && runtime.driver.control === 'processes';
+  const watchesEnded = engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
+  return { ended, store, watchesEnded, ...search };
+}
+
+async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
+  const { plan, dir, signal } = workspace;
+  requireRemovableName(name);
+  // Certificates are revoked whatever is wrong with the store.
+  const state = await readStateOfUsers(workspace, [name]).catch((error: Error) =>
+    signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error.message),
+  );
+  await requireKnownUser(workspace, state, name, now);
+  let outcome: Awaited<ReturnType<typeof endAccess>> | undefined;
+  const prepare = async (): Promise<void> => {
+    outcome = await endAccess(workspace, name);
+  };
+  const { workspace: edited, difference } = await commitAccess(workspace, decideUserRemoval(state, name), {
+    endsAccess: true,
+    prepare,
+  });
+  assert(outcome);
+  const { ended, store, watchesEnded, leases, unseen, leasesError } = outcome;
+  const { result: revoked, later, listed, delivered, complete } = ended;
+  const hasCa = !(await needsCaImport(plan, dir));
+  // Other names have no kit, and are not safe in a path.
+  const kit = userNameRule(name) === undefined ? await moveToRetired(dir, kitFolder(name), now) : undefined;
   await syncPortalRecords(edited.plan, dir, now);
-  if (typeof store === 'string') await removeOwnRoles(edited, name);
   const uploadFailure = await deliverRevocations(edited);
   const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
@@ -140,7 +172,8 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     leasesUnseen: unseen,
     leasesError,
     kit,
-    plan: (await reopenWorkspace(edited)).plan,
+    plan: edited.plan,
+    difference,
   };
 }
 

@@ -130,7 +130,7 @@ async function fetchUpdate(
     parsePortalAddress(update.portal) !== undefined
   )
     return update;
-  const what = `the response from ${target.url} is not signed by this kit's portal; nothing was changed`;
+  const what = `the response from ${target.url} is not signed by this kit's portal`;
   throw new WizardError('not-running', what, { hint: "ask the administrator for the portal's address" });
 }
 

@@ -180,7 +180,7 @@ export function throwConflicts(
     const hints = hosts.flatMap(({ conflict }) => (conflict?.kind === kind ? (conflict.hint ?? []) : []));
     const hint = hints.length === lines.length ? hints[0] : usual;
     const code = kind === 'stale' ? 'stale-dir' : 'host-unfit';
-    throw new WizardError(code, `${what}; nothing was changed:\n${lines.join('\n')}`, { hint });
+    throw new WizardError(code, `${what}:\n${lines.join('\n')}`, { hint });
   }
 }
 

@@ -107,7 +107,7 @@ export class HostDriver implements RolloutDriver {
     const { dir, layout } = this.#context;
     const suffix = (await deployedInstanceSuffix(dir)) ?? layout.suffix;
     if (suffix === layout.suffix) return;
-    const what = `the cluster was deployed ${suffix === '' ? 'without an instance' : `with instance: ${suffix.slice(1)}`}; nothing was changed`;
+    const what = `the cluster was deployed ${suffix === '' ? 'without an instance' : `with instance: ${suffix.slice(1)}`}`;
     const hint = `set instance in the plan as it was; to change it: ${command('snapshot save')}, ${command('deploy --remove')}, then edit the plan and restore the snapshot`;
     throw new WizardError('host-unfit', what, { hint });
   }

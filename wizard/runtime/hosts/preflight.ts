@@ -142,7 +142,7 @@ export function throwFindings(findings: readonly MemberFinding[]): void {
   if (findings.length === 0) return;
   const lines = findings.map(({ member, what }) => `  ${member}: ${what}`);
   const hints = new Set(findings.flatMap(({ hint }) => hint ?? []));
-  throw new WizardError('host-unfit', `members can't run on these hosts; nothing was changed:\n${lines.join('\n')}`, {
+  throw new WizardError('host-unfit', `members can't run on these hosts:\n${lines.join('\n')}`, {
     failedChecks: findings,
     hint: [...hints].join('\n') || undefined,
   });
@@ -157,9 +157,8 @@ export function missingDataError({ members }: Plan, layout: HostLayout, lost: re
       ? `${command('deploy', ...others)}; then ${command('member replace', ...names.slice(0, 1))}`
       : `${command('recover')} continues from a survivor or a backup; for a new, empty cluster: ${command('deploy --remove')}, then ${command('deploy')}`;
   const folders = [...new Set(lost.map(layout.dataFolder))].join(', ');
-  return new WizardError(
-    'host-unfit',
-    `the data of ${names.join(', ')} is gone: ${folders} is empty there; nothing was changed`,
-    { lost: names, hint: `${hint}\nif a disk is only not mounted, mount it instead` },
-  );
+  return new WizardError('host-unfit', `the data of ${names.join(', ')} is gone: ${folders} is empty there`, {
+    lost: names,
+    hint: `${hint}\nif a disk is only not mounted, mount it instead`,
+  });
 }

@@ -1,5 +1,6 @@
 import { recordAdoptedMembers } from '../../dir/adoption.js';
 import { WizardError } from '../../errors/errors.js';
+import { beginWork } from '../../errors/work.js';
 import type { Member } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
@@ -35,23 +36,16 @@ export async function uninstallMembers(
     const folder = layout.dataFolder(member);
     const used = settings.get('ETCD_DATA_DIR');
     if (installation?.state === 'installed' && used !== folder)
-      throw new WizardError(
-        'host-unfit',
-        `${member.name}: its data is in ${used}, and the plan says ${folder}; nothing was changed`,
-        {
-          hint: 'set dataDir in the plan as it was',
-        },
-      );
+      throw new WizardError('host-unfit', `${member.name}: its data is in ${used}, and the plan says ${folder}`, {
+        hint: 'set dataDir in the plan as it was',
+      });
     if (installation === undefined && data.length > 0)
-      throw new WizardError(
-        'host-unfit',
-        `${member.name}: ${folder} has data that Quorate did not install; nothing was changed`,
-        {
-          hint: 'if it is no longer needed, stop its service and delete it on the host',
-        },
-      );
+      throw new WizardError('host-unfit', `${member.name}: ${folder} has data that Quorate did not install`, {
+        hint: 'if it is no longer needed, stop its service and delete it on the host',
+      });
   }
   await consent.agree();
+  beginWork();
 
   await mapConcurrent(hosts, (host) => host.run('remove'));
   if (isAll) await clearDeployedMembers(dir);

@@ -41,7 +41,7 @@ export async function checkTakeOver(
     return finding === undefined ? [] : [`  ${member.name}: ${finding}`];
   });
   if (found.flat().length > 0) {
-    const what = `members can't be taken over while they serve; nothing was changed:\n${found.flat().join('\n')}`;
+    const what = `members can't be taken over while they serve:\n${found.flat().join('\n')}`;
     const hint = `change that first; or move the data to a new cluster: ${command('snapshot save')}, ${command('snapshot restore')}`;
     throw new WizardError('host-unfit', what, { hint });
   }

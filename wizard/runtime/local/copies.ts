@@ -69,7 +69,7 @@ async function isBehind(dir: string, original: string, theirs: readonly KnownAut
 export async function rejectIfCopyIsRunning(plan: Plan, dir: string): Promise<void> {
   for (const other of new Set(await runningFrom(plan, dir))) {
     if ((await authoritiesOfCopy(other, dir)) === undefined) continue;
-    const what = `the members of ${plan.cluster.name} run from ${other}, and ${dir} is another copy of it; nothing was changed`;
+    const what = `the members of ${plan.cluster.name} run from ${other}, and ${dir} is another copy of it`;
     throw new WizardError('stale-dir', what, {
       other,
       hint: `run the command with --dir ${quoteShellIfNeeded(other)}`,
@@ -78,7 +78,7 @@ export async function rejectIfCopyIsRunning(plan: Plan, dir: string): Promise<vo
   const original = await previousPath(dir);
   const theirs = original === undefined ? undefined : await authoritiesOfCopy(original, dir);
   if (original === undefined || theirs === undefined || !(await isBehind(dir, original, theirs))) return;
-  const what = `${dir} is an outdated copy of ${original}, which has newer data or certificates; nothing was changed`;
+  const what = `${dir} is an outdated copy of ${original}, which has newer data or certificates`;
   const hint = `run the command with --dir ${quoteShellIfNeeded(original)}; to discard its changes, rename or delete that folder`;
   throw new WizardError('stale-dir', what, { other: original, hint });
 }

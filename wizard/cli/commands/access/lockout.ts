@@ -17,6 +17,7 @@ import {
   type Lockout,
 } from '../../../operations/adopt/lockout.js';
 import type { ReviewedClients } from '../../../operations/apply/scoped/bootstrap.js';
+import { AccessDecision } from '../../../operations/users/decision.js';
 import {
   type ClientUser,
   type ExistingClient,
@@ -27,6 +28,7 @@ import {
   roleNameOf,
 } from '../../../operations/users/existing-clients.js';
 import { proposeRole } from '../../../operations/users/own-role.js';
+import { readAccessState } from '../../../operations/users/state.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { quoteIfNeeded } from '../../../util/format.js';
@@ -57,7 +59,8 @@ async function askForUser(
   // Any client may be the API server.
   const chosen = await askForClientRole(plan, { ...client, isMember, needsRoot: hasKubernetes && !isMember });
   if (chosen === undefined) return undefined;
-  const role = typeof chosen === 'string' ? chosen : await proposeRole(openWorkspace(context, plan), name, [chosen]);
+  const decision = new AccessDecision(await readAccessState(openWorkspace(context, plan), []));
+  const role = typeof chosen === 'string' ? chosen : proposeRole(decision, name, [chosen]);
   const isPlanned = plan.access.users.some((user) => user.name === name);
   return { name, role, usesHttp: !isPlanned && (await askWhetherHttp(name)) };
 }
@@ -99,7 +102,7 @@ function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options
   const clients = given.clients === undefined ? [] : ['--clients', ...given.clients];
   const user = first.name === kubernetesClient ? 'COMMON-NAME' : first.name;
   const role = names.has(kubernetesClient) ? rootUserAndRole : 'ROLE';
-  throw new WizardError('answer-refused', `enabling auth would lock out ${who}; nothing was changed`, {
+  throw new WizardError('answer-refused', `enabling auth would lock out ${who}`, {
     hint: [
       canBeUser(plan, first.name)
         ? { text: 'to keep its access', command: ['user', 'add', user, '--role', role] }
@@ -116,7 +119,7 @@ function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options
 async function requireConsent({ terminal }: Context): Promise<void> {
   const hint = `${command('user add NAME --role ROLE')} gives a client access (API servers and backup jobs need the role root); ${command('bootstrap --yes')} enables auth`;
   if (!terminal.interactive) {
-    const what = 'enabling auth on an adopted cluster needs confirmation; nothing was changed';
+    const what = 'enabling auth on an adopted cluster needs confirmation';
     throw new WizardError('answer-refused', what, { hint });
   }
   if (!(await confirmChange('Enable auth, and lock out every client without a user and a role?')))
@@ -175,7 +178,7 @@ export async function reviewLockout(
   terminal.say(`there may be other clients; to check their certificates: ${command('bootstrap --clients PATH…')}`);
   if (users.size + prepared.size === 0)
     terminal.warn(
-      `a client of the HTTP API, such as Patroni or APISIX, is locked out unless it has a password and a certificate without a common name: ${command('user add NAME --role ROLE --password')} and ${command('cert issue proxy-client NAME-gateway')}`,
+      `a client of the HTTP API, such as Patroni or APISIX, is locked out unless it has a password and a certificate without a common name: ${command('user add NAME --for patroni')} creates both`,
     );
   if (hasKubernetes)
     terminal.warn(

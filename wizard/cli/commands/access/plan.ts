@@ -2,7 +2,8 @@ import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { standaloneEtcdctlLine } from '#templates';
 import { applyDeclaredAccess, compareAccess } from '../../../access/declared.js';
-import { declarationOnly, planFacts } from '../../../access/desired/facts.js';
+import { type AccessFacts, declarationOnly, planFacts } from '../../../access/desired/facts.js';
+import { compareUserAccess, newPasswordOf, reportDifference } from '../../../access/difference.js';
 import { openDirSite } from '../../../access/dir-site.js';
 import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
@@ -62,19 +63,31 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
     const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
     if (workspace !== undefined) await revokePrunedUsers(workspace, pruned, ofFile);
-    const steps = await applyDeclaredAccess(options, compared);
+    const { steps, after } = await applyDeclaredAccess(options, compared);
     if (workspace !== undefined) await reconcileUsersAndReport(workspace);
+    const passwords = compared.passwords.flatMap(({ user, password }) =>
+      password === undefined ? [] : newPasswordOf(user),
+    );
+    const difference = [...compareUserAccess(compared.facts, await withCurrentLog(options.site, after)), ...passwords];
+    reportDifference(terminal, difference);
     const verifications =
       workspace === undefined
         ? []
         : await verifyEndedCredentials(workspace, { names: pruned, serials: [], passwords: [] });
-    if (given.json === true) terminal.json({ changes, steps, verifications: verificationsJson(verifications) });
+    if (given.json === true)
+      terminal.json({ changes, steps, difference, verifications: verificationsJson(verifications) });
     terminal.done(`${formatChangeCounts(changes, true)}; verified`);
     if (workspace !== undefined) await warnOfOpenConnections(workspace);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
     return reportVerifications(terminal, verifications);
   });
 }
+
+/** The history gets new end dates last. */
+const withCurrentLog = async (site: AccessSite, facts: AccessFacts): Promise<AccessFacts> => ({
+  ...facts,
+  ...(await site.read()),
+});
 
 interface Declaration {
   readonly declared: DeclaredAccess;

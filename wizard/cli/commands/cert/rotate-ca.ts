@@ -11,6 +11,8 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireNoMissingUsers } from '../../../operations/credentials/missing-users.js';
+import { refusePendingMoves } from '../../../operations/edits/moves.js';
+import { findRefusedEdits, throwRefusals } from '../../../operations/edits/refusals.js';
 import { cancelCaRotation } from '../../../operations/rotation/cancel.js';
 import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -51,6 +53,8 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   const workspace = openWorkspace(context, plan);
   // They would get no certificate from the new CA, and lose their access.
   await requireNoMissingUsers(workspace);
+  throwRefusals(await findRefusedEdits(workspace));
+  await refusePendingMoves(workspace);
   if (given.cancel === true) return cancel(context, given, plan);
   const hadNewKeys = await rotationReplacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;

@@ -2,6 +2,8 @@
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { shortFingerprint } from '#pki';
+import type { AccessDifference } from '../../../access/access-difference.js';
+import { reportDifference } from '../../../access/difference.js';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
@@ -9,8 +11,8 @@ import { describeRole } from '../../../access/resulting.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
-import { observeUserAccess } from '../../../operations/credentials/observe.js';
-import { requireRole } from '../../../operations/users/roles.js';
+import { observeUserAccess, watchAccess } from '../../../operations/credentials/observe.js';
+import { requireRole } from '../../../operations/users/refusals.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { formatEndDate, parseExpiry } from '../../../plan/until.js';
 import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../portal/decisions.js';
@@ -133,16 +135,24 @@ export async function approvePendingRequest(
     role,
     until: until && new Date(parseExpiry(until)).toISOString(),
   };
-  await withDecisionContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
-
   const workspace = openWorkspace(context, plan);
+  const compare = await watchAccess(workspace, [name]);
+  await withDecisionContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
+  const difference = await compare();
   // The approval of a key alone grants no role.
   const probes = waiting.request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
   const verifications = await probeMembers(workspace, probes);
   const spoken = publicKey && shortFingerprint(publicKey);
   if (given.json === true)
-    terminal.json({ name, roles, spoken, until: terms.until, verifications: verificationsJson(verifications) });
-  else await printApproval(context, workspace, approval);
+    terminal.json({
+      name,
+      roles,
+      spoken,
+      until: terms.until,
+      difference,
+      verifications: verificationsJson(verifications),
+    });
+  else await printApproval(context, workspace, approval, difference);
   return reportVerifications(terminal, verifications);
 }
 
@@ -162,6 +172,11 @@ function parseApprovedRole(
   hasEndDate: boolean,
 ): string | undefined {
   const [role, ...more] = given.role ?? [];
+  if ((given.read ?? given.write ?? given.readwrite) !== undefined)
+    throw usageError(
+      'a request at the portal is approved with a role, not with prefixes',
+      `add those afterwards: ${command('user grant', name, '--read', 'PREFIX')}`,
+    );
   if (more.length > 0 || (request === undefined && hasEndDate))
     throw usageError(
       'an approval grants only one role, and --until applies only to access requests',
@@ -193,12 +208,18 @@ async function confirmApproval(context: Context, given: Options<'user approve'>,
   await confirmKeyFingerprint(context, given, { publicKey, where: `the request of ${waiting.name}` }, roles);
 }
 
-async function printApproval(context: Context, workspace: Workspace, approval: Approval): Promise<void> {
+async function printApproval(
+  context: Context,
+  workspace: Workspace,
+  approval: Approval,
+  difference: readonly AccessDifference[],
+): Promise<void> {
   const { terminal } = context;
   const { name, request, key } = approval.waiting;
   if (request === undefined) return terminal.done(`approved the key of ${name}, who now gets a certificate`);
   const certificate = key === undefined ? '' : ', and now gets a certificate';
   terminal.say(`approved: ${name} has ${describeGrant(approval)}${certificate}`);
+  reportDifference(terminal, difference);
   printAccess(context, (await observeUserAccess(workspace, [name]))?.of(name));
   if (approval.until !== undefined) await explainGrantExpiry(workspace);
 }

@@ -1,31 +1,30 @@
+import { strict as assert } from 'node:assert';
 import { join } from 'node:path';
+import { reportDifference } from '../../../access/difference.js';
 import { toCsv } from '../../../access/history/csv.js';
 import { isPortalRunning } from '../../../access/records/synchronize.js';
-import { describeRole, type UserAccess } from '../../../access/resulting.js';
+import { describeRole, resultingAccess, type UserAccess } from '../../../access/resulting.js';
 import { portalFolder } from '../../../dir/layout.js';
-import { previewPlanEdit } from '../../../dir/plan-store.js';
 import { command, renderHint } from '../../../errors/hints.js';
-import { observeUserAccess } from '../../../operations/credentials/observe.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
-import { checkInvitees, givesAccess, type Invitee } from '../../../operations/users/invitees.js';
-import type { Plan, PortalSettings } from '../../../plan/plan.js';
+import { givesAccess, type Invitee } from '../../../operations/users/invitees.js';
+import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import {
-  addPortal,
   type CreatedInvitation,
   type Invitations,
   invite as inviteUsers,
   parseLinkLifetime,
 } from '../../../portal/invite.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
-import { openWorkspace, reopenWorkspace } from '../../../workspace.js';
+import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { warnOfKeptRoles } from '../resulting-access.js';
+import { changesOfExistingUsers, warnOfKeptRoles } from '../resulting-access.js';
 import { explainGrantExpiry } from '../until.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
@@ -74,11 +73,23 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const lifeMs = parseLinkLifetime(given.for);
   const isGuided = terminal.interactive && terminal.isOnScreen && given.yes !== true && given.json !== true;
   const invitees = await chooseInvitees(context, given, isGuided);
-  const before = await previewPlanEdit(dir, (text) => text);
-  const { plan, portal } = await ensurePortal(context, before, invitees, isGuided);
-
+  const { plan: before } = await reopenWorkspace(context);
+  const guide = isGuided ? await import('./offer.js') : undefined;
+  const placement = before.portal === undefined ? await guide?.placeNewPortal(before, dir) : undefined;
   const approve = given.approve === true;
-  const invitations = await inviteUsers(context, { invitees, lifeMs, approve });
+  const invitations = await inviteUsers(context, {
+    invitees,
+    lifeMs,
+    approve,
+    placement,
+    isList: given.from !== undefined,
+  });
+  const { workspace, difference, skipped } = invitations;
+  const { plan } = workspace;
+  const { portal } = plan;
+  assert(portal);
+  // The codes are not stored, so they are printed even if the portal does not start.
+  const failure = await guide?.offerToStartPortal(context, plan, portal).catch((error: unknown) => error);
   const isRunning = invitations.hasPortalAnswered || (await isPortalRunning(plan, context));
   if (!isRunning)
     terminal.warn(
@@ -87,52 +98,42 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   if (!invitations.authIsOn)
     terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
   if (!invitations.complete) terminal.warn(portalUnreachableWarning());
-  const access = await checkResultingAccess(context, before, invitees, invitations);
+  const access = checkResultingAccess(context, before, invitees, invitations);
 
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const links = linksOf(contact, invitations, approve);
-  if (given.json === true) return terminal.json(given.from === undefined ? links[0] : { invitations: links });
+  if (given.json === true)
+    return terminal.json(
+      given.from === undefined ? { ...links[0], difference } : { invitations: links, skipped, difference },
+    );
   sayWhichWereReplaced(context, invitations);
-  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(openWorkspace(context, plan));
+  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(workspace);
   // Remarks come first, so that what has to be sent stays on a small screen.
   printLinks(context, given, links, access, contact);
   explainBrowserWarning(context, given, contact);
   await explainReach(terminal, contact, isRunning);
-}
-
-/** Adds a portal to a plan without one. A guided user is offered to start it. */
-async function ensurePortal(
-  context: Context,
-  before: Plan,
-  invitees: readonly Invitee[],
-  isGuided: boolean,
-): Promise<{ readonly plan: Plan; readonly portal: PortalSettings }> {
-  const isNew = before.portal === undefined;
-  // A rejected invitation must not add or start a portal.
-  if (isNew || isGuided) await checkInvitees(context, invitees);
-  const guide = isGuided ? await import('./offer.js') : undefined;
-  const plan = await addPortal(context, isNew ? await guide?.placeNewPortal(before, context.dir) : {});
-  const { portal } = plan;
-  if (portal === undefined) throw new Error('the plan has no portal');
-  await guide?.offerToStartPortal(context, plan, portal);
-  return { plan, portal };
+  if (failure !== undefined) throw failure;
 }
 
 /** Warns where an invitation with roles gives more access than it seems to. @returns what the invited users can do */
-async function checkResultingAccess(
+function checkResultingAccess(
   context: Context,
   before: Plan,
   invitees: readonly Invitee[],
-  { invited }: Invitations,
-): Promise<readonly UserAccess[]> {
-  const names = invited.map(({ name }) => name);
-  const observed = await observeUserAccess(await reopenWorkspace(context), names);
+  invitations: Invitations,
+): readonly UserAccess[] {
+  const { invited, skipped, after } = invitations;
+  const { terminal } = context;
+  for (const { name, reason } of skipped) terminal.warn(`not invited: ${name} ${reason}`);
+  if (skipped.length > 0)
+    terminal.hint(`to do it on purpose: ${command('invite NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`);
+  reportDifference(terminal, changesOfExistingUsers(invitations));
   const withRoles = new Set(invitees.filter(givesAccess).map(({ name }) => name));
   for (const each of invited.filter(({ name }) => withRoles.has(name))) {
     warnOfNamesake(context, before, each);
-    warnOfKeptRoles(context, observed?.of(each.name));
+    warnOfKeptRoles(context, resultingAccess(after.facts, each.name));
   }
-  return names.flatMap((name) => observed?.of(name) ?? []);
+  return invited.map(({ name }) => resultingAccess(after.facts, name));
 }
 
 /** Prints one invitation as text, and those of a file as CSV. */

@@ -2,7 +2,6 @@
 
 import { resolve } from 'node:path';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
-import { previewPlanEdit } from '../../../dir/plan-store.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -11,6 +10,7 @@ import type { Invitee } from '../../../operations/users/invitees.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
+import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import { portalCommands } from '../../catalogue/portal.js';
 import type { Context } from '../../command.js';
@@ -52,7 +52,7 @@ async function completeOptions(
     name !== undefined && findMisreadArgument({ ...portalCommands.invite, name: 'invite' }, [name]) !== undefined;
   if (!mayAsk && !isSubcommand) return given;
   await requirePlanFile(context);
-  const plan = await previewPlanEdit(context.dir, (text) => text);
+  const { plan } = await reopenWorkspace(context);
   if (name !== undefined && (await isUser(context, plan, name))) return given;
   if (!isSubcommand) return askForOptions(context, plan, given);
   throw usageError(`invite has no subcommand "${name}"`, [
@@ -71,11 +71,11 @@ export async function chooseInvitees(
   const { name = '', from, role: roles = [] } = given;
   const now = context.now();
   const defaults = { roles, until: parseUntilOption(given, now) };
-  const permissions = parsePrefixOptions(given);
+  const permissions = parsePrefixOptions(context, given);
   if ((from === undefined) === (given.name === undefined))
     throw usageError(
       'name one user, or a file with several',
-      `${command('invite NAME --role ROLE')}, or ${command('invite --from people.csv')}`,
+      `the name comes before the options: ${command('invite NAME --role ROLE')}, or ${command('invite --from people.csv')}`,
     );
   if (from !== undefined && permissions.length > 0)
     throw usageError(
@@ -85,7 +85,7 @@ export async function chooseInvitees(
   await requirePlanFile(context);
   const isPermanent = given.until === noEndDate;
   if (from === undefined) return [{ name, ...defaults, permissions, isPermanent }];
-  const plan = await previewPlanEdit(context.dir, (text) => text);
+  const { plan } = await reopenWorkspace(context);
   const invitees = await readInvitees(resolve(from), {
     defaults,
     knownRoles: [rootUserAndRole, ...plan.access.roles.map((role) => role.name)],

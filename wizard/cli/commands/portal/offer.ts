@@ -6,7 +6,7 @@ import type { Plan, PortalSettings } from '../../../plan/plan.js';
 import { portalUrl } from '../../../plan/plan.js';
 import { canRunPortal } from '../../../plan/portal-check.js';
 import { defaultPortal } from '../../../plan/values.js';
-import { awaitsTakeover, ownPortalHost, type PortalPlacement } from '../../../portal/invite.js';
+import { awaitsTakeover, ownPortalHost, type PortalPlacement } from '../../../portal/placement.js';
 import { probePort } from '../../../runtime/ports.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { resolveHost } from '../../../runtime/ssh/survey.js';

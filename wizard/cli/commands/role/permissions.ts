@@ -1,15 +1,23 @@
 import { quoteShellIfNeeded } from '#templates';
 import { usageError } from '../../../errors/usage.js';
+import { findDoubtfulPrefixes } from '../../../operations/users/prefixes.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import type { Access } from '../../../plan/plan.js';
 import { accessTypes } from '../../../plan/values.js';
 import { quoteValue } from '../../../util/format.js';
+import type { Context } from '../../command.js';
 
 /** Reads `--read`, `--write` and `--readwrite`. @throws WizardError `usage` */
-export function parsePrefixOptions(given: Partial<Record<Access, readonly string[] | undefined>>): PlanPermission[] {
+export function parsePrefixOptions(
+  { report }: Context,
+  given: Partial<Record<Access, readonly string[] | undefined>>,
+): PlanPermission[] {
   const typed = accessTypes.flatMap((access) => (given[access] ?? []).map((prefix) => ({ access, prefix })));
   const starred = typed.find(({ prefix }) => prefix.includes('*'));
-  if (starred === undefined) return typed;
+  if (starred === undefined) {
+    for (const doubt of findDoubtfulPrefixes(typed)) report.warn(doubt);
+    return typed;
+  }
   throw usageError(
     `${quoteValue(starred.prefix)}: etcd has no wildcards`,
     `a prefix covers all keys that begin with it: --${starred.access} ${quoteShellIfNeeded(starred.prefix.split('*')[0] ?? '')}`,

@@ -1,87 +1,93 @@
+import { reportDifference } from '../../../access/difference.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
-import {
-  arePermissionsEqual,
-  type EffectivePermissions,
-  fromPlanPermission,
-  subtractPermissions,
-  toEffectivePermissions,
-} from '../../../client/permissions.js';
-import { type ExitCode, WizardError } from '../../../errors/errors.js';
+import { arePermissionsEqual, type EffectivePermissions, intersectPermissions } from '../../../client/permissions.js';
+import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
+import { type AccessResult, requireInStore } from '../../../operations/users/commit.js';
+import type { GrantResult } from '../../../operations/users/grant.js';
+import { rightsIn } from '../../../operations/users/prefixes.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/users/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
 import { isFilesOnly, type Role, rootUserAndRole } from '../../../plan/plan.js';
 import { rolePresets } from '../../../plan/presets.js';
 import { probeMembers } from '../../../probes/members.js';
 import { rolePermissionsProbe } from '../../../probes/users.js';
-import { reportVerifications, type Verification, verificationsJson } from '../../../probes/verification.js';
+import { verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { offerToCloseConnections } from '../open-connections.js';
-import { readPlan, readWorkspace, requirePlanFile } from '../plan-file.js';
+import { readPlan, readWorkspace } from '../plan-file.js';
+import { hasChanged, printEffect, reportOutcome } from '../resulting-access.js';
 import { parsePrefixOptions } from './permissions.js';
 
 /** @throws WizardError `usage` */
-function roleFrom(given: Options<'role add' | 'role grant' | 'role revoke'>): Role {
+function roleFrom(context: Context, given: Options<'role add' | 'role grant' | 'role revoke'>): Role {
   const { name, preset } = given;
   if (preset !== undefined && !Object.hasOwn(rolePresets, preset))
     throw usageErrorFromFindings([unknownChoiceFinding('--preset', preset, Object.keys(rolePresets))]);
   const permissions: PlanPermission[] = [
     ...(rolePresets[preset ?? '']?.permissions ?? []),
-    ...parsePrefixOptions(given),
+    ...parsePrefixOptions(context, given),
   ];
   if (permissions.length === 0)
     throw usageError('no permission is given', 'add --read PREFIX, --write PREFIX, --readwrite PREFIX or --preset APP');
   return { name, permissions };
 }
 
-async function change(
+/** @param kind undefined for a new role, which has no user yet */
+async function verifyAndPrint(
   context: Context,
-  given: Options<'role add' | 'role grant' | 'role revoke'>,
-  operation: typeof addRole,
-): Promise<{ readonly allowed: EffectivePermissions; readonly verifications: readonly Verification[] }> {
-  const role = roleFrom(given);
-  await requirePlanFile(context);
-  const allowed = await operation(context, role);
+  { name, json }: Options<'role add' | 'role grant' | 'role revoke'>,
+  result: AccessResult,
+  kind?: 'granted' | 'revoked',
+): Promise<GrantResult> {
+  const { terminal } = context;
+  const { workspace, after, difference } = result;
+  const allowed = effectiveRolePermissions(after.facts.store, name);
   const permissions = formatPermissions(allowed);
-  const kind = operation === revokePermissions ? 'revoked' : 'granted';
-  // A new role has no user yet.
-  const probes = operation === addRole ? [] : [rolePermissionsProbe(role.name, kind, allowed)];
-  const verifications = await probeMembers({ ...context, plan: await readPlan(context) }, probes);
-  if (given.json === true)
-    context.terminal.json({ name: role.name, permissions, verifications: verificationsJson(verifications) });
-  else context.terminal.done(`role ${quoteIfNeeded(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
-  return { allowed, verifications };
+  const verifications = await probeMembers(workspace, kind ? [rolePermissionsProbe(name, kind, allowed)] : []);
+  if (json === true) terminal.json({ name, permissions, difference, verifications: verificationsJson(verifications) });
+  else terminal.done(`role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`);
+  if (hasChanged(result)) reportDifference(terminal, difference);
+  else printEffect(context, result);
+  return { ...result, verifications };
 }
 
 export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
-  await change(context, given, addRole).catch(async (error: unknown) => {
-    const plan = error instanceof WizardError && error.code === 'not-running' ? await readPlan(context) : undefined;
-    // Such a folder is prepared before its cluster exists.
-    if (plan === undefined || !isFilesOnly(plan) || given.json === true) throw error;
+  const role = roleFrom(context, given);
+  const result = await addRole(await readWorkspace(context), role);
+  // Such a folder is prepared before its cluster exists.
+  if (result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true) {
     context.terminal.done(`added the role ${quoteIfNeeded(given.name)} to the plan`);
     context.terminal.say(`no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`);
-  });
+  } else await verifyAndPrint(context, given, requireInStore(result));
   context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
   context.terminal.next('to an existing one', command('user grant NAME', given.name));
 }
 
 export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<ExitCode> {
-  const { verifications } = await change(context, given, grantPermissions);
-  return reportVerifications(context.report, verifications);
+  const role = roleFrom(context, given);
+  const result = await grantPermissions(await readWorkspace(context), role);
+  return reportOutcome(context, await verifyAndPrint(context, given, result, 'granted'));
 }
 
 export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<ExitCode> {
-  const { allowed, verifications } = await change(context, given, revokePermissions);
-  const revoked = toEffectivePermissions(roleFrom(given).permissions.map(fromPlanPermission));
-  const kept = formatPermissions(subtractPermissions(revoked, subtractPermissions(revoked, allowed)));
+  const role = roleFrom(context, given);
+  const result = await verifyAndPrint(
+    context,
+    given,
+    await revokePermissions(await readWorkspace(context), role),
+    'revoked',
+  );
+  const allowed = effectiveRolePermissions(result.after.facts.store, role.name);
+  const kept = formatPermissions(intersectPermissions(rightsIn(role.permissions), allowed));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
-  await offerToCloseConnections(context, given, await readPlan(context));
-  return reportVerifications(context.report, verifications);
+  await offerToCloseConnections(context, given, result.workspace.plan);
+  return reportOutcome(context, result);
 }
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {

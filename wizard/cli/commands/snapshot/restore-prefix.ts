@@ -5,6 +5,7 @@ import { withRootClient } from '../../../client/client.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { exitCodes, WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
+import { beginWork } from '../../../errors/work.js';
 import { describeForeignBackup } from '../../../operations/recovery/backup-contents.js';
 import type { KeyRestorePlan, KeyRestoreRequest } from '../../../operations/recovery/missing-keys.js';
 import { planKeyRestore, restoreKeys } from '../../../operations/recovery/missing-keys.js';
@@ -59,7 +60,7 @@ export async function restorePrefix(
   const { terminal, dir } = context;
   if (wholeStoreOptions.some((name) => given[name] !== undefined))
     throw usageError('--prefix writes to the running store', 'omit the options for revisions and data folders');
-  const plan = await readPlan(context);
+  const plan = await readPlan({ ...context, planView: 'in-effect' });
   const workspace = openWorkspace(context, plan);
   const request = { file: resolve(given.file), prefix, skipHashCheck: given.skipHashCheck === true };
   await withRootClient(plan, dir, async (client) => {
@@ -68,6 +69,7 @@ export async function restorePrefix(
     if (planned.isForeign) announceForeignBackup(terminal, given, plan.cluster.name);
     sayCounts(terminal, request, planned);
     if (missing.length > 0) await requireConfirmation(context, given, `Restore ${pluralize(missing.length, 'key')}?`);
+    beginWork();
     const restored = missing.length > 0 ? await restoreKeys(workspace, client, request.file, missing) : 0;
     const recreated = missing.length - restored;
     if (given.json === true)

@@ -1,3 +1,4 @@
+import { newPasswordOf } from '../../../access/difference.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { changePassword } from '../../../operations/users/change-password.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
@@ -20,7 +21,13 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   const { password, file, verifications } = await changePassword(workspace, name, chosen);
   const shown = chosen === undefined && file === undefined ? password : undefined;
   if (given.json === true)
-    terminal.json({ name, file, password: shown, verifications: verificationsJson(verifications) });
+    terminal.json({
+      name,
+      file,
+      password: shown,
+      difference: [newPasswordOf(name)],
+      verifications: verificationsJson(verifications),
+    });
   else if (shown !== undefined) terminal.result(shown);
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
   terminal.done(`set the password of ${who}; it is ${place}`);

@@ -1,4 +1,5 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
+import { reportDifference } from '../../../access/difference.js';
 import { formatKey } from '../../../access/format-keys.js';
 import type { PortalView } from '../../../access/records/synchronize.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
@@ -102,6 +103,7 @@ const removalJson = (name: string, removal: UserRemoval): object => ({
   leasesError: removal.leasesError,
   admittedBy: admittedBy(removal),
   stillWorks: removal.stillWorks,
+  difference: removal.difference,
   verifications: verificationsJson(removal.verifications),
 });
 
@@ -109,6 +111,7 @@ async function printRemoval({ terminal, dir }: Context, name: string, removal: U
   const { store, revoked } = removal;
   if (store === 'removed' && admittedBy(removal).length === 0)
     terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
+  reportDifference(terminal, removal.difference);
   const serials = revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`;
   if (store === 'removed') terminal.detail(serials);
   else terminal.say(serials);

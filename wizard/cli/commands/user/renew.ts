@@ -6,8 +6,8 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type PortalAddress, parsePortalAddress } from '../../../operations/portal/contact.js';
-import { requireUser } from '../../../operations/users/add.js';
 import { verifyKeyPossession } from '../../../operations/users/approve.js';
+import { requireUser } from '../../../operations/users/refusals.js';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../portal/client/reload.js';
 import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/renew.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';

@@ -13,7 +13,7 @@ import {
   namesWithPassword,
 } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
-import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
+import { invalidAnswerError, requireUser } from '../../../operations/users/refusals.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatEndDate } from '../../../plan/until.js';
 import { probeRevocations } from '../../../probes/revocations.js';

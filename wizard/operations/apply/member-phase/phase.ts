@@ -11,8 +11,8 @@ import type { Verification } from '../../../probes/verification.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';
+import { describeChangedSettings } from '../../member-state/changed-settings.js';
 import type { LiveMembers } from '../../member-state/live.js';
-import { describeChangedSettings } from '../../member-state/written.js';
 
 export interface ListOptions {
   /** `quick` logs in to no host and tries no password. */

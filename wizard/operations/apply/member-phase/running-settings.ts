@@ -10,7 +10,7 @@ import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.js';
 import { clientUrl, type Member } from '../../../plan/plan.js';
 import { parseJson } from '../../../util/input.js';
 import type { Workspace } from '../../../workspace.js';
-import { describeDifferentSettings } from '../../member-state/written.js';
+import { describeDifferentSettings } from '../../member-state/changed-settings.js';
 
 export interface RunningSettings {
   /** The plan's settings that it does not have, such as `log-level debug`. */

@@ -20,8 +20,8 @@ import type { Workspace } from '../../../workspace.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import { formatNames, reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
-import { findLockouts } from '../../edits/lockouts.js';
-import { findMissingMembers, findRefusedEdits, throwRefusals } from '../../edits/refusals.js';
+import { reviewEdits } from '../../edits/lockouts.js';
+import { findMissingMembers, throwRefusals } from '../../edits/refusals.js';
 import { type LiveMembers, observeLiveMembers, reachablePlan } from '../../member-state/live.js';
 import type { FileOptions } from '../../plan-files.js';
 import { applyPlanFiles } from '../../plan-files.js';
@@ -39,11 +39,8 @@ export async function applyWholePlan(
   workspace: Workspace,
   { reviewRevocations, check, ...options }: WholePlanOptions,
 ): Promise<readonly ApplyStep[]> {
-  const { plan, dir, now, report, runtime } = workspace;
-  throwRefusals(await findRefusedEdits(workspace));
-  if ((await runtime.driver.startedMembers(dir)).length > 0)
-    for (const { warning = '' } of await findLockouts(workspace, await observeLiveMembers(workspace)))
-      report.warnOnce(warning);
+  const { plan, dir, now } = workspace;
+  await reviewEdits(workspace);
   const revoke = await usersMissingFromPlan(plan, dir, now());
   if (revoke.length > 0) await refuseOldPlan(workspace);
   await check?.(revoke);

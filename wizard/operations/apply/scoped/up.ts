@@ -11,7 +11,7 @@ import type { Workspace } from '../../../workspace.js';
 import { warnOfMissingUsers } from '../../credentials/missing-users.js';
 import { printPendingAccess } from '../../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
-import { findRefusedEdits, throwRefusals } from '../../edits/refusals.js';
+import { reviewEdits } from '../../edits/lockouts.js';
 import { stopBackgroundPortal } from '../../portal/background.js';
 import { resumePortal } from '../../portal/start.js';
 import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
@@ -24,7 +24,7 @@ import { startCluster } from '../../start/local.js';
  */
 export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<readonly StartedMember[]> {
   const { plan, report, dir, signal } = workspace;
-  throwRefusals(await findRefusedEdits(workspace));
+  await reviewEdits(workspace);
   const {
     started,
     faults,

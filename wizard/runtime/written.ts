@@ -4,12 +4,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { listFolder, pathExists, readText, readTextIfPresent } from '#pki';
-import type { Variables } from '#templates';
-import { memberFiles, memberFolder, memberTree } from '../../dir/layout.js';
-import { parseEnvironmentFile } from '../../doctor/settings/sources/systemd-syntax.js';
-import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import type { Member, RunMode } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { memberFiles, memberFolder, memberTree } from '../dir/layout.js';
+import { parseEnvironmentFile } from '../doctor/settings/sources/systemd-syntax.js';
+import { hostOfUrl, httpsPortOf } from '../plan/address.js';
+import type { EngineName, Member, RunMode } from '../plan/plan.js';
 
 export interface WrittenMember {
   readonly run: RunMode;
@@ -48,6 +46,9 @@ export async function readWrittenMember(dir: string, name: string): Promise<Writ
   }
 }
 
+export const writtenEngine = ({ variables }: WrittenMember): EngineName =>
+  variables.has('ETCD_INITIAL_ACCESS_FILE') ? 'included' : 'etcd';
+
 export const hasMemberTree = (dir: string, name: string): Promise<boolean> => pathExists(join(dir, memberFolder(name)));
 
 /** The member with the client address in its settings file. */
@@ -56,21 +57,4 @@ export async function withWrittenAddress(dir: string, member: Member): Promise<M
   if (!URL.canParse(address)) return member;
   const url = new URL(address);
   return { ...member, host: hostOfUrl(url), clientPort: httpsPortOf(url) };
-}
-
-/** These matter only at a member's first start. */
-const firstStartVariables = /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER$)/;
-
-/** The planned flags that differ from the present ones, such as `log-level debug`. An empty value is none. */
-export function describeDifferentSettings(planned: Variables, present: ReadonlyMap<string, string>): readonly string[] {
-  return [...new Set([...Object.keys(planned), ...present.keys()])]
-    .filter((name) => name.startsWith('ETCD_') && !firstStartVariables.test(name))
-    .filter((name) => (present.get(name) ?? '') !== (planned[name] ?? ''))
-    .map((name) => `${name.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-')} ${planned[name] ?? '(default)'}`);
-}
-
-/** The flags that differ between the plan and the member's settings file. */
-export async function describeChangedSettings({ dir, runtime }: Workspace, member: Member): Promise<readonly string[]> {
-  const written = (await readWrittenMember(dir, member.name))?.variables;
-  return written === undefined ? [] : describeDifferentSettings(runtime.layout.settings(member, dir), written);
 }

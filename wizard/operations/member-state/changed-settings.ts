@@ -1,0 +1,23 @@
+// How the planned settings of a member differ from the present ones.
+
+import type { Variables } from '#templates';
+import type { Member } from '../../plan/plan.js';
+import { readWrittenMember } from '../../runtime/written.js';
+import type { Workspace } from '../../workspace.js';
+
+/** These matter only at a member's first start. */
+const firstStartVariables = /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER$)/;
+
+/** The planned flags that differ from the present ones, such as `log-level debug`. An empty value is none. */
+export function describeDifferentSettings(planned: Variables, present: ReadonlyMap<string, string>): readonly string[] {
+  return [...new Set([...Object.keys(planned), ...present.keys()])]
+    .filter((name) => name.startsWith('ETCD_') && !firstStartVariables.test(name))
+    .filter((name) => (present.get(name) ?? '') !== (planned[name] ?? ''))
+    .map((name) => `${name.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-')} ${planned[name] ?? '(default)'}`);
+}
+
+/** The flags that differ between the plan and the member's settings file. */
+export async function describeChangedSettings({ dir, runtime }: Workspace, member: Member): Promise<readonly string[]> {
+  const written = (await readWrittenMember(dir, member.name))?.variables;
+  return written === undefined ? [] : describeDifferentSettings(runtime.layout.settings(member, dir), written);
+}

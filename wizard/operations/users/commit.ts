@@ -1,0 +1,161 @@
+// Makes a decision about access: in the plan, then in the store. Then reads what has changed there.
+
+import type { EtcdClient } from '#cluster';
+import { currentUsername } from '#pki';
+import type { AccessDifference } from '../../access/access-difference.js';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { type RoleReport, reportAccess } from '../../access/desired/report.js';
+import { compareUserAccess, newPasswordOf } from '../../access/difference.js';
+import { openDirSite } from '../../access/dir-site.js';
+import type { NewAccessEvent } from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { interruptedRunError } from '../../access/reconcile.js';
+import { readRoster } from '../../access/records/roster.js';
+import { formatAccessSteps } from '../../access/step-lines.js';
+import { flattenPhases, planAccessPhases } from '../../access/steps.js';
+import { applyAccessChange, planRoleChange } from '../../access/sync.js';
+import type { FileScope } from '../../artifacts/scope.js';
+import { withRootClient } from '../../client/client.js';
+import { noEdit } from '../../dir/plan-store.js';
+import type { Reporter, Session } from '../../dir/session.js';
+import { command } from '../../errors/hints.js';
+import { beginWork } from '../../errors/work.js';
+import { checkGatewayUsers } from '../../probes/gateway-user.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { changePlan, type PlanChange } from '../change-plan.js';
+import { beginHistory, type GrantsJob, resetInheritedPasswords, updateGrants } from '../credentials/grants.js';
+import { type AccessDecision, planEditOf } from './decision.js';
+import { invalidUserError } from './refusals.js';
+import { type AccessState, differsFromPlan, notRunningError, readAccessState } from './state.js';
+
+export interface AccessResult {
+  /** With the new plan. */
+  readonly workspace: Workspace;
+  readonly before: AccessState;
+  /** Its `unreachable` is set if only DIR has the change. */
+  readonly after: AccessState;
+  readonly difference: readonly AccessDifference[];
+  /** A line for each change of a role, or of a user's roles. */
+  readonly steps: readonly string[];
+}
+
+interface CommitOptions extends Partial<PlanChange>, Omit<FileScope, 'users'> {
+  /** Whether the users get credentials. They must then inherit nothing from removed users with their names. */
+  readonly admits?: boolean;
+}
+
+/** Also ends the grants that the store has lost, which a new role of this name must not revive. */
+function removalEvents({ log }: AccessFacts, role: string): readonly NewAccessEvent[] {
+  const by = currentUsername();
+  const holders = [...log.users].filter(([, { open }]) => open.some((grant) => grant.role === role));
+  return [
+    ...holders.map(([user]) => ({ kind: 'revoked', user, role, by }) as const),
+    ...(log.removedRoles.has(role) ? [] : [{ kind: 'role-removed', user: '', role, by } as const]),
+  ];
+}
+
+/** Grants come before revocations, so that a permission that moves to another role is never missing. @returns the users with a new password */
+async function updateStore(
+  client: EtcdClient,
+  job: GrantsJob,
+  decision: AccessDecision,
+  admits: boolean,
+): Promise<readonly string[]> {
+  const { storedRoles, granted, revoked } = decision;
+  const users = [...new Set([...granted.keys(), ...revoked.keys()])];
+  const site = await openDirSite(client, { ...job, copies: 'none' });
+  const kept = [...storedRoles].flatMap(([name, permissions]) => (permissions === undefined ? [] : name));
+  const deleted = [...storedRoles.keys()].filter((name) => !kept.includes(name));
+  if (storedRoles.size > 0) await beginHistory(client, job);
+  if (kept.length > 0 && users.length > 0) {
+    const widening = await planRoleChange(site, kept, (held = [], name) => [...held, ...(storedRoles.get(name) ?? [])]);
+    await applyAccessChange(site, widening);
+  }
+  const roles = [...new Set([...granted.values()].flat())];
+  const filter = { level: granted.size > 0 ? 'add' : 'decisions', users, roles, revoked, removals: admits } as const;
+  const outcome = users.length === 0 ? undefined : await updateGrants(client, job, filter);
+  if (storedRoles.size > 0) {
+    const change = await planRoleChange(site, [...storedRoles.keys()], (_, name) => storedRoles.get(name));
+    await applyAccessChange(site, {
+      ...change,
+      decisions: deleted.flatMap((name) => removalEvents(change.facts, name)),
+    });
+  }
+  if (!admits || outcome === undefined) return [];
+  return resetInheritedPasswords(client, job, outcome.change, (await readRoster(job.plan, job.dir, job.now)).removed);
+}
+
+/** Mentions the differences between plan and store that concern these users or their roles. */
+function warnOfPendingEdits(report: Reporter, decision: AccessDecision, { facts }: AccessState): void {
+  const users = reportAccess(facts, true, [...new Set([...decision.granted.keys(), ...decision.revoked.keys()])]);
+  const roles = new Set([
+    ...decision.storedRoles.keys(),
+    ...users.flatMap(({ grants }) => grants.map(({ role }) => role)),
+  ]);
+  const isPending = ({ state, source }: RoleReport): boolean =>
+    source === 'plan' && ['pending', 'overdue'].includes(state);
+  const pending = [
+    ...[...roles].filter((role) => differsFromPlan(facts, role)).map((role) => `the role ${quoteIfNeeded(role)}`),
+    ...users.filter(({ grants }) => grants.some(isPending)).map(({ name }) => `the roles of ${name}`),
+  ];
+  if (pending.length > 0)
+    report.warn(
+      `the plan and the store still differ in ${pending.join(' and ')}; to review that: ${command('access plan')}`,
+    );
+}
+
+/** Each kit's README lists the permissions of its user. */
+function usersWithChangedKits({ state, users, roles }: AccessDecision): readonly string[] {
+  const holders = state.plan.access.users.filter((user) => user.roles.some((role) => roles.has(role)));
+  return [...users.keys(), ...holders.map(({ name }) => name)];
+}
+
+/**
+ * Safe to repeat. Needs DIR's lock.
+ * @param options its `edit` is made along with the decision's
+ * @throws like `changePlan` · WizardError `not-running` if the store stops responding · ClusterError
+ */
+export async function commitAccess(
+  session: Session,
+  decision: AccessDecision,
+  options: CommitOptions = {},
+): Promise<AccessResult> {
+  const { dir, signal, report } = session;
+  const { state: before, granted, events, notes } = decision;
+  const { admits = false, portal = false, endsAccess = false, edit = noEdit, prepare, ...others } = options;
+  const workspace = await changePlan(session, {
+    explain: invalidUserError,
+    ...others,
+    edit: (text, plan) => planEditOf(decision)(edit(text, plan), plan),
+    scope: { users: usersWithChangedKits(decision), portal, endsAccess },
+    async prepare(next) {
+      const gaining = [...granted].flatMap(([user, roles]) => (roles.length > 0 ? user : []));
+      await checkGatewayUsers(next, gaining);
+      await prepare?.(next);
+    },
+  });
+  const job = { plan: workspace.plan, dir, signal, now: session.now() };
+  beginWork();
+  await openHistoryFile(dir).record(events, job.now);
+  if (before.unreachable !== undefined) return { workspace, before, after: before, difference: [], steps: [] };
+  const passwords = await withRootClient(job.plan, dir, (client) => updateStore(client, job, decision, admits)).catch(
+    (error: unknown) => Promise.reject(interruptedRunError(error, savedOnly, signal)),
+  );
+  const after = await readAccessState(workspace, before.scope);
+  if (after.unreachable !== undefined)
+    throw notRunningError('the change was made, but not verified', after.unreachable);
+  for (const note of notes) report.say(note);
+  warnOfPendingEdits(report, decision, after);
+  const difference = [...compareUserAccess(before.facts, after.facts), ...passwords.map(newPasswordOf)];
+  const steps = flattenPhases(planAccessPhases(before.facts.store, after.facts.store));
+  return { workspace, before, after, difference, steps: formatAccessSteps(steps, before.facts.store) };
+}
+
+const savedOnly = 'the change is saved, but the store does not have it yet';
+
+/** @throws WizardError `not-running` */
+export function requireInStore(result: AccessResult): AccessResult {
+  if (result.after.unreachable !== undefined) throw notRunningError(savedOnly, result.after.unreachable);
+  return result;
+}

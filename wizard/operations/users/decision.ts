@@ -1,0 +1,191 @@
+// One command's change of users and roles, as data. Pure: `commitAccess` makes it.
+
+import { isDeepStrictEqual } from 'node:util';
+import { currentUsername } from '#pki';
+import { byName } from '../../access/desired/facts.js';
+import type { NewAccessEvent } from '../../access/history/events.js';
+import type { RoleGrant } from '../../access/history/grants.js';
+import { mergePermissionsByRange } from '../../access/steps.js';
+import {
+  coversPermissions,
+  fromPlanPermission,
+  noPermissions,
+  type Permission,
+  toEffectivePermissions,
+} from '../../client/permissions.js';
+import type { PlanEdit } from '../../dir/plan-store.js';
+import {
+  withoutRole,
+  withoutUser,
+  withPermissions,
+  withRole,
+  withUserFields,
+  withUsers,
+} from '../../plan/edit-text.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import type { Role, User } from '../../plan/plan.js';
+import { endDatesOf, parseExpiry } from '../../plan/until.js';
+import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.js';
+import { type AccessState, differsFromPlan, holdersOf } from './state.js';
+
+/** The plan and the store get the same change separately, so that a pending edit of a role stays pending. */
+export class AccessDecision {
+  readonly state: AccessState;
+  /** New and changed entries of the plan. Undefined deletes one. */
+  readonly users = new Map<string, User | undefined>();
+  readonly roles = new Map<string, Role | undefined>();
+  /** The new permissions of roles in the store. Undefined deletes one. */
+  readonly storedRoles = new Map<string, readonly Permission[] | undefined>();
+  /** By user, the roles that the store gives, and takes away. */
+  readonly granted = new Map<string, readonly string[]>();
+  readonly revoked = new Map<string, readonly string[]>();
+  /** For the roles that the history decides instead of the plan. */
+  readonly events: NewAccessEvent[] = [];
+  /** Printed once the change is made. */
+  readonly notes: string[] = [];
+  readonly #plannedUsers: ReadonlyMap<string, User>;
+  readonly #plannedRoles: ReadonlyMap<string, Role>;
+
+  constructor(state: AccessState) {
+    this.state = state;
+    this.#plannedUsers = byName(state.plan.access.users);
+    this.#plannedRoles = byName(state.plan.access.roles);
+  }
+
+  user(name: string): User | undefined {
+    return (this.users.has(name) ? this.users : this.#plannedUsers).get(name);
+  }
+
+  role(name: string): Role | undefined {
+    return (this.roles.has(name) ? this.roles : this.#plannedRoles).get(name);
+  }
+
+  /** In the plan or the store. */
+  hasRole(name: string): boolean {
+    return (this.role(name) ?? this.#storedRole(name)) !== undefined;
+  }
+
+  plannedPermissions(role: string): readonly Permission[] {
+    return this.role(role)?.permissions.map(fromPlanPermission) ?? [];
+  }
+
+  /** Those of the store, with the plan's that it omits because wider ones cover them. Of a missing role, the plan's. */
+  permissionsInEffect(role: string): readonly Permission[] {
+    const stored = this.#storedRole(role);
+    const planned = this.plannedPermissions(role);
+    if (stored === undefined) return planned;
+    const allowed = toEffectivePermissions(stored);
+    const covered = planned.filter((each) => coversPermissions(allowed, toEffectivePermissions([each])));
+    return mergePermissionsByRange([...covered, ...stored]);
+  }
+
+  /** Gives the role exactly these permissions. */
+  createRole(role: Role): void {
+    if (this.role(role.name) === undefined) this.roles.set(role.name, role);
+    this.storedRoles.set(role.name, role.permissions.map(fromPlanPermission));
+  }
+
+  deleteRole(name: string): void {
+    this.roles.set(name, undefined);
+    this.storedRoles.set(name, undefined);
+  }
+
+  widenRole(name: string, added: readonly PlanPermission[]): void {
+    this.storedRoles.set(name, [...this.permissionsInEffect(name), ...added.map(fromPlanPermission)]);
+    this.#editRole(name, (planned) => added.reduce(withPermission, planned));
+  }
+
+  /** Removes the permissions for exactly these ranges, even if others cover them. */
+  narrowRole(name: string, revoked: readonly PlanPermission[]): void {
+    this.storedRoles.set(name, withoutStoredPermissions(this.permissionsInEffect(name), revoked));
+    this.#editRole(name, (planned) => withoutPermissions(planned, revoked, fromPlanPermission));
+  }
+
+  /** Sets the user's entry, and gives them all of its roles. */
+  putUser(user: User): void {
+    this.users.set(user.name, user);
+    this.granted.set(user.name, user.roles);
+    for (const role of user.roles) this.#completeRole(role, user.name);
+  }
+
+  grantRole(user: string, role: string, until: string | undefined): void {
+    const planned = this.user(user);
+    this.granted.set(user, [...(this.granted.get(user) ?? []), role]);
+    this.#completeRole(role, user);
+    if (planned !== undefined) {
+      const { [role]: _, ...otherDates } = planned.until ?? {};
+      const roles = [...new Set([...planned.roles, role])];
+      this.users.set(user, { ...planned, roles, until: { ...otherDates, ...endDatesOf([role], until) } });
+      return;
+    }
+    const end = until && new Date(parseExpiry(until)).toISOString();
+    const present = this.#requestedGrant(user, role);
+    if (present === undefined || present.until !== end)
+      this.events.push({ kind: 'granted', user, role, until: end, by: currentUsername(), source: 'request' });
+  }
+
+  revokeRole(user: string, role: string): void {
+    const planned = this.user(user);
+    this.revoked.set(user, [...(this.revoked.get(user) ?? []), role]);
+    if (this.#requestedGrant(user, role) !== undefined)
+      this.events.push({ kind: 'revoked', user, role, by: currentUsername(), source: 'request' });
+    if (planned === undefined) return;
+    const { [role]: _, ...until } = planned.until ?? {};
+    this.users.set(user, { ...planned, roles: planned.roles.filter((name) => name !== role), until });
+  }
+
+  #storedRole(name: string): readonly Permission[] | undefined {
+    return (this.storedRoles.has(name) ? this.storedRoles : this.state.facts.store.roles).get(name);
+  }
+
+  #requestedGrant(user: string, role: string): RoleGrant | undefined {
+    return this.state.facts.log.users
+      .get(user)
+      ?.open.find((grant) => grant.role === role && grant.source === 'request');
+  }
+
+  #editRole(name: string, change: (planned: readonly PlanPermission[]) => readonly PlanPermission[]): void {
+    const role = this.role(name);
+    if (role !== undefined) this.roles.set(name, { ...role, permissions: change(role.permissions) });
+  }
+
+  /** An interrupted command may have created the role with only some permissions. The history then has none. */
+  #completeRole(role: string, user: string): void {
+    const { facts } = this.state;
+    if (this.storedRoles.has(role) || !differsFromPlan(facts, role)) return;
+    const isLogged = !coversPermissions(noPermissions, facts.log.roles.get(role)?.permissions ?? noPermissions);
+    if (!isLogged && holdersOf(facts, role).every((holder) => holder === user))
+      this.storedRoles.set(role, [...this.permissionsInEffect(role), ...this.plannedPermissions(role)]);
+  }
+}
+
+/** An empty `until` is none. */
+function changedFields(before: User, after: User): Record<string, unknown> {
+  const fieldsOf = ({ until = {}, ...others }: User): Record<string, unknown> =>
+    Object.keys(until).length === 0 ? others : { ...others, until };
+  const [old, wanted] = [fieldsOf(before), fieldsOf(after)];
+  const names = Object.keys({ ...old, ...wanted }).filter((name) => !isDeepStrictEqual(old[name], wanted[name]));
+  return Object.fromEntries(names.map((name) => [name, wanted[name]]));
+}
+
+function editRole(text: string, name: string, before: Role | undefined, after: Role | undefined): string {
+  if (after === undefined) return withoutRole(text, name);
+  if (before === undefined) return withRole(text, after);
+  return isDeepStrictEqual(before.permissions, after.permissions) ? text : withPermissions(text, after);
+}
+
+export function planEditOf({ state, users, roles }: AccessDecision): PlanEdit {
+  const [knownUsers, knownRoles] = [byName(state.plan.access.users), byName(state.plan.access.roles)];
+  return (original) => {
+    let text = original;
+    for (const [name, role] of roles) text = editRole(text, name, knownRoles.get(name), role);
+    const added: User[] = [];
+    for (const [name, user] of users) {
+      const known = knownUsers.get(name);
+      if (user === undefined) text = withoutUser(text, name);
+      else if (known === undefined) added.push(user);
+      else text = withUserFields(text, name, changedFields(known, user));
+    }
+    return withUsers(text, added);
+  };
+}

@@ -1,0 +1,236 @@
+// Decides `user grant` and `user revoke`. Only the user's own roles are edited, so no other user's access changes. Pure.
+
+import { isDeepStrictEqual } from 'node:util';
+import { type RoleReport, reportAccess, type UserReport } from '../../access/desired/report.js';
+import { endOf } from '../../access/difference.js';
+import { toPlanPermission } from '../../access/export.js';
+import { approvedUsers } from '../../access/history/log.js';
+import {
+  coversPermissions,
+  fromPlanPermission,
+  type Permission,
+  toEffectivePermissions,
+} from '../../client/permissions.js';
+import type { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import { rootUserAndRole, usersOf } from '../../plan/plan.js';
+import { toPlanExpiry } from '../../plan/until.js';
+import { quoteIfNeeded, quoteValue } from '../../util/format.js';
+import { didYouMean } from '../../util/nearest.js';
+import { AccessDecision } from './decision.js';
+import { allowsWriting, ownRoleName, ownRolesOf } from './own-role.js';
+import {
+  conflictHint,
+  describePermissions,
+  findConflicts,
+  isSameRange,
+  rightsIn,
+  withoutStoredPermissions,
+} from './prefixes.js';
+import { invalidAnswerError, requireRole } from './refusals.js';
+import type { AccessState } from './state.js';
+
+export interface GrantRequest {
+  readonly user: string;
+  readonly roles: readonly string[];
+  readonly permissions: readonly PlanPermission[];
+  /** The end date of a grant, in the plan's format. */
+  readonly until?: string | undefined;
+}
+
+const followsGroupsError = (user: string): WizardError =>
+  invalidAnswerError(
+    `the roles of ${user} follow their groups`,
+    'change the groups at the provider, or portal.signIn in the plan',
+  );
+
+interface Holder {
+  readonly name: string;
+  readonly owner: UserReport['owner'];
+  /** In the plan or the store. */
+  readonly grants: readonly RoleReport[];
+  /** The roles that no other user has. */
+  readonly own: readonly string[];
+}
+
+/** @throws WizardError `answer-refused` */
+function findHolder({ plan, facts, history, unreachable }: AccessState, name: string): Holder {
+  if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
+  const approved = [...approvedUsers(history).keys()];
+  const [found] = reportAccess(facts, unreachable === undefined, [name]);
+  const owner = approved.includes(name) && (found?.owner ?? 'store') === 'store' ? 'request' : found?.owner;
+  if (owner !== undefined) return { name, owner, grants: found?.grants ?? [], own: ownRolesOf(plan, facts, name) };
+  const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...approved]);
+  throw invalidAnswerError(`there is no user ${quoteValue(name)}`, meant ?? `${command('user list')} shows all users`);
+}
+
+/** A user of single sign-on keeps a requested role beside those of their groups. */
+function requireGrantable({ name, owner, grants }: Holder, role?: string): void {
+  if (grants.some((grant) => grant.role === role && grant.source === 'request')) return;
+  if (owner === 'sign-in') throw followsGroupsError(name);
+  if (owner === 'store')
+    throw invalidAnswerError(
+      `${quoteIfNeeded(name)} is a user of the store, but not of the plan, and can only lose whole roles`,
+      `${command('user revoke', name, 'ROLE')} revokes one, and ${command('user add', name, '--role', 'ROLE')} adds the user to the plan`,
+    );
+}
+
+const isAmong = (permissions: readonly PlanPermission[], wanted: Permission): boolean =>
+  permissions.map(fromPlanPermission).some((each) => each.access === wanted.access && isSameRange(each, wanted));
+
+/** In the plan or the store. */
+const permissionsOf = (decision: AccessDecision, role: string): readonly Permission[] => [
+  ...decision.plannedPermissions(role),
+  ...decision.permissionsInEffect(role),
+];
+
+type PrefixGrant = Pick<GrantRequest, 'permissions' | 'until'>;
+
+/** An end date belongs to a role, so only a role with the same date can take more permissions. A reader stays one. */
+function findExtensibleRole(
+  decision: AccessDecision,
+  { own, grants }: Holder,
+  { permissions, until }: PrefixGrant,
+): string | undefined {
+  const current = grants.filter((grant) => grant.state !== 'overdue' && endOf(grant.until) === endOf(until));
+  return own
+    .filter((name) => current.some(({ role }) => role === name))
+    .flatMap((name) => decision.role(name) ?? [])
+    .find((role) => allowsWriting(role.permissions) || !allowsWriting(permissions))?.name;
+}
+
+/** @param existing a new role is created if it is undefined @returns the role's name */
+function grantThroughRole(
+  decision: AccessDecision,
+  holder: Holder,
+  { permissions, until }: PrefixGrant,
+  existing: string | undefined,
+): string {
+  requireGrantable(holder);
+  const isTaken = (role: string): boolean => decision.hasRole(role) || decision.roles.has(role);
+  const name = existing ?? ownRoleName(holder.name, permissions, { has: isTaken });
+  if (existing === undefined) decision.createRole({ name, owner: holder.name, permissions });
+  else decision.widenRole(name, permissions);
+  decision.grantRole(holder.name, name, until);
+  return name;
+}
+
+/** Deletes a role that would be empty. */
+function narrowOwnRole(decision: AccessDecision, user: string, role: string, revoked: readonly PlanPermission[]): void {
+  decision.narrowRole(role, revoked);
+  if (permissionsOf(decision, role).length > 0) return;
+  decision.revokeRole(user, role);
+  decision.deleteRole(role);
+}
+
+/** Granting a permission again replaces its end date, by moving it out of the user's other roles. */
+function grantPrefixes(decision: AccessDecision, holder: Holder, request: GrantRequest): void {
+  const { permissions, roles } = request;
+  const hasNothingElse = (role: string): boolean =>
+    decision.role(role) !== undefined && permissionsOf(decision, role).every((each) => isAmong(permissions, each));
+  const existing = findExtensibleRole(decision, holder, request) ?? holder.own.find(hasNothingElse);
+  const granting = grantThroughRole(decision, holder, request, existing);
+  for (const role of holder.own.filter((name) => name !== granting && !roles.includes(name))) {
+    const moved = permissions.filter((each) => permissionsOf(decision, role).some((held) => isAmong([each], held)));
+    if (moved.length > 0) narrowOwnRole(decision, holder.name, role, moved);
+  }
+}
+
+/** @throws WizardError `answer-refused` */
+export function decideGrant(state: AccessState, request: GrantRequest): AccessDecision {
+  const { user, roles, permissions, until } = request;
+  for (const role of roles) if (role !== rootUserAndRole) requireRole(state.plan, role);
+  const holder = findHolder(state, user);
+  const decision = new AccessDecision(state);
+  if (permissions.length > 0) grantPrefixes(decision, holder, request);
+  for (const role of roles) {
+    requireGrantable(holder, role);
+    decision.grantRole(user, role, until);
+  }
+  return decision;
+}
+
+/** @throws WizardError `answer-refused` */
+function requireRevocable(
+  decision: AccessDecision,
+  user: string,
+  held: readonly RoleReport[],
+  revoked: readonly PlanPermission[],
+): void {
+  const all = held.flatMap(({ role }) => decision.permissionsInEffect(role));
+  for (const { role } of held) {
+    if (role === rootUserAndRole) throw wholeRoleError(user, role);
+    const conflicts = findConflicts(decision.permissionsInEffect(role), revoked, all);
+    if (conflicts.length > 0)
+      throw invalidAnswerError(
+        `${user} would still have ${describePermissions(conflicts)}, through the role ${quoteIfNeeded(role)}`,
+        conflictHint(conflicts),
+      );
+  }
+}
+
+const wholeRoleError = (user: string, role: string): WizardError =>
+  invalidAnswerError(
+    `${user} has this access through the role ${quoteIfNeeded(role)}, which can't be divided`,
+    `to revoke the whole role: ${command('user revoke', user, role)}`,
+  );
+
+function revokeRole(decision: AccessDecision, { name, grants }: Holder, role: string): void {
+  if (grants.some((grant) => grant.role === role && grant.source === 'sign-in')) throw followsGroupsError(name);
+  decision.revokeRole(name, role);
+}
+
+/** The user keeps its other permissions, in a role of their own with the same end date. */
+function leaveSharedRole(
+  decision: AccessDecision,
+  holder: Holder,
+  grant: RoleReport,
+  revoked: readonly PlanPermission[],
+): void {
+  const { role, state, until } = grant;
+  const rest = withoutStoredPermissions(decision.permissionsInEffect(role), revoked);
+  const kept = {
+    permissions: rest.flatMap((each) => toPlanPermission(each) ?? []),
+    until: until && toPlanExpiry(until),
+  };
+  if (kept.permissions.length < rest.length) throw wholeRoleError(holder.name, role);
+  revokeRole(decision, holder, role);
+  const existing = findExtensibleRole(decision, holder, kept);
+  // Of a role that the plan has withdrawn, only the copy that an interrupted run has planned is kept.
+  const isPlanned =
+    existing !== undefined &&
+    coversPermissions(toEffectivePermissions(decision.plannedPermissions(existing)), rightsIn(kept.permissions));
+  const note = `the role ${quoteIfNeeded(role)} is unchanged; ${holder.name} no longer has it`;
+  if (rest.length === 0 || (state === 'overdue' && !isPlanned)) decision.notes.push(note);
+  else {
+    const copy = grantThroughRole(decision, holder, kept, existing);
+    decision.notes.push(`${note}, and keeps its other permissions in ${copy}, which does not follow its later changes`);
+  }
+}
+
+/** Narrower permissions within a revoked one stay. */
+function revokePrefixes(decision: AccessDecision, holder: Holder, revoked: readonly PlanPermission[]): void {
+  const { name, own, grants } = holder;
+  const held = grants.filter(({ state }) => state !== 'pending');
+  requireRevocable(decision, name, held, revoked);
+  const isAffected = (permissions: readonly Permission[]): boolean =>
+    !isDeepStrictEqual(withoutStoredPermissions(permissions, revoked), permissions);
+  for (const role of own) if (isAffected(permissionsOf(decision, role))) narrowOwnRole(decision, name, role, revoked);
+  for (const grant of held.filter(({ role }) => !own.includes(role)))
+    if (isAffected(decision.permissionsInEffect(grant.role))) leaveSharedRole(decision, holder, grant, revoked);
+}
+
+/** @throws WizardError `answer-refused` */
+export function decideRevocation(state: AccessState, { user, roles, permissions }: GrantRequest): AccessDecision {
+  const holder = findHolder(state, user);
+  const decision = new AccessDecision(state);
+  decision.revoked.set(user, []);
+  if (permissions.length > 0) revokePrefixes(decision, holder, permissions);
+  for (const role of roles) {
+    const wasHeld = state.history.some((event) => event.user === user && event.role === role);
+    if (role !== rootUserAndRole && !wasHeld && !decision.hasRole(role)) requireRole(state.plan, role);
+    revokeRole(decision, holder, role);
+  }
+  return decision;
+}

@@ -1,0 +1,133 @@
+// `user grant` and `user revoke`, for the commands and the library. Both are safe to repeat, and need DIR's lock.
+
+import type { AccessFacts } from '../../access/desired/facts.js';
+import type { RoleReport } from '../../access/desired/report.js';
+import { endOf, heldRoles } from '../../access/difference.js';
+import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.js';
+import { missingEndDateWarning, resultingAccess } from '../../access/resulting.js';
+import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
+import {
+  type EffectivePermissions,
+  intersectPermissions,
+  readRolePermissions,
+  subtractPermissions,
+  toEffectivePermissions,
+  unionPermissions,
+} from '../../client/permissions.js';
+import type { Reporter } from '../../dir/session.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import { type Probe, probeMembers } from '../../probes/members.js';
+import { readRolesAt, userRolesProbe } from '../../probes/users.js';
+import { refuted, type Verification } from '../../probes/verification.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { type AccessResult, commitAccess, requireInStore } from './commit.js';
+import { decideGrant, decideRevocation, type GrantRequest } from './grant-decisions.js';
+import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.js';
+import { type AccessState, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.js';
+
+export interface GrantResult extends AccessResult {
+  readonly verifications: readonly Verification[];
+}
+
+/** @param findWrong gets what a member allows the user, and returns what is missing or left over */
+function permissionsProbe(
+  user: string,
+  kind: 'granted' | 'revoked',
+  findWrong: (allowed: EffectivePermissions) => EffectivePermissions,
+): Probe {
+  const enforced = userRolesProbe(user, kind, []);
+  return {
+    statement: enforced.statement,
+    async run(at) {
+      const roles = (await readRolesAt(at, user)) ?? [];
+      const wrong = formatPermissions(findWrong(await readRolePermissions(at.root, roles, at.call.signal)));
+      if (wrong.length === 0) return enforced.run(at);
+      const verb = kind === 'granted' ? 'lacks' : 'still has';
+      return refuted(`${user} ${verb} ${wrong.join(', ')}`, [{ command: ['user', 'show', user] }]);
+    },
+  };
+}
+
+const requestedAccess = ({ store }: AccessFacts, { roles, permissions }: GrantRequest): EffectivePermissions =>
+  roles.map((role) => effectiveRolePermissions(store, role)).reduce(unionPermissions, rightsIn(permissions));
+
+/** `read prefix /a/, through the role team`, for each of these roles that gives some of the requested access. */
+function describeOverlaps(facts: AccessFacts, request: GrantRequest, roles: readonly RoleReport[]): readonly string[] {
+  return roles.flatMap(({ role }) => {
+    const common = intersectPermissions(effectiveRolePermissions(facts.store, role), requestedAccess(facts, request));
+    const lines = formatPermissionDifference(common);
+    return lines.length === 0 ? [] : `${lines.join(', ')}, through the role ${quoteIfNeeded(role)}`;
+  });
+}
+
+/** Warns of the requested access that the user keeps beyond the requested end date. */
+export function warnOfIneffectiveEndDate(report: Reporter, { facts }: AccessState, request: GrantRequest): void {
+  const longer = heldRoles(facts, request.user).filter(({ until }) => endOf(until) > endOf(request.until));
+  for (const kept of describeOverlaps(facts, request, longer))
+    report.warn(`the end date has no effect on what ${request.user} has for longer: ${kept}`);
+}
+
+/** Prefixes need to know who else holds the user's roles. */
+async function readState(workspace: Workspace, { user, permissions }: GrantRequest): Promise<AccessState> {
+  const state = await readStateOfUsers(workspace, [user]);
+  if (permissions.length > 0) requireStore(state);
+  return state;
+}
+
+/**
+ * @param isPermanent confirms that the grant has no end date
+ * @throws WizardError `answer-refused`, `not-running` · ClusterError
+ */
+export async function grantAccess(
+  workspace: Workspace,
+  request: GrantRequest,
+  isPermanent: boolean,
+): Promise<GrantResult> {
+  const { report } = workspace;
+  const { user, roles, permissions, until } = request;
+  const decision = decideGrant(await readState(workspace, request), request);
+  await requireStoreOnceStarted(workspace, decision.state);
+  const result = requireInStore(await commitAccess(workspace, decision));
+  const missingDate = missingEndDateWarning(resultingAccess(result.before.facts, user));
+  if (until === undefined && !isPermanent && missingDate !== undefined) report.warn(missingDate);
+  warnOfIneffectiveEndDate(report, result.after, request);
+  const probes = roles.length === 0 ? [] : [userRolesProbe(user, 'granted', roles)];
+  if (permissions.length > 0)
+    probes.push(permissionsProbe(user, 'granted', (allowed) => subtractPermissions(rightsIn(permissions), allowed)));
+  return { ...result, verifications: await probeMembers(result.workspace, probes) };
+}
+
+function warnOfMissedAccess(report: Reporter, { before, after }: AccessResult, request: GrantRequest): void {
+  const { user, roles, permissions } = request;
+  const had = effectiveUserPermissions(before.facts.store, user);
+  const absent = [
+    ...roles
+      .filter((role) => !before.facts.store.users.get(user)?.includes(role))
+      .map((role) => `the role ${quoteIfNeeded(role)}`),
+    ...formatPermissions(rightsIn(permissions.filter((each) => !overlap(had, rightsIn([each]))))),
+  ];
+  if (absent.length > 0) report.warn(`${user} did not have ${absent.join(', ')}`);
+  // Every other role overlaps with root.
+  const narrow = { ...request, roles: roles.filter((role) => role !== rootUserAndRole) };
+  for (const kept of describeOverlaps(after.facts, narrow, heldRoles(after.facts, user)))
+    report.warn(`${user} still has ${kept}`);
+}
+
+/** @throws WizardError `answer-refused`, `not-running` · ClusterError */
+export async function revokeAccess(workspace: Workspace, request: GrantRequest): Promise<GrantResult> {
+  const { user, roles, permissions } = request;
+  const decision = decideRevocation(await readState(workspace, request), request);
+  const held = heldRoles(decision.state.facts, user).flatMap(({ role }) => decision.permissionsInEffect(role));
+  const lost = subtractPermissions(
+    rightsIn(permissions),
+    toEffectivePermissions(withoutStoredPermissions(held, permissions)),
+  );
+  const result = requireInStore(await commitAccess(workspace, decision, { endsAccess: true }));
+  warnOfMissedAccess(workspace.report, result, request);
+  const probe =
+    roles.length > 0
+      ? userRolesProbe(user, 'revoked', roles)
+      : permissionsProbe(user, 'revoked', (allowed) => intersectPermissions(allowed, lost));
+  return { ...result, verifications: await probeMembers(result.workspace, [probe]) };
+}

@@ -1,0 +1,96 @@
+// Adds and removes permissions by their exact ranges, as the store does. Pure.
+
+import { toPlanPermission } from '../../access/export.js';
+import { formatPermissions } from '../../access/format-keys.js';
+import {
+  coversPermissions,
+  type EffectivePermissions,
+  fromPlanPermission,
+  intersectPermissions,
+  noPermissions,
+  type Permission,
+  toEffectivePermissions,
+} from '../../client/permissions.js';
+import { command } from '../../errors/hints.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import type { Access } from '../../plan/plan.js';
+import { quoteValue } from '../../util/format.js';
+
+export const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>
+  toEffectivePermissions(permissions.map(fromPlanPermission));
+
+export const isSameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
+
+export const overlap = (a: EffectivePermissions, b: EffectivePermissions): boolean =>
+  !coversPermissions(noPermissions, intersectPermissions(a, b));
+
+/** It is recorded even if a wider permission covers it, because that one may be revoked next. */
+export function withPermission(held: readonly PlanPermission[], added: PlanPermission): readonly PlanPermission[] {
+  const same = held.find((each) => isSameRange(fromPlanPermission(each), fromPlanPermission(added)));
+  if (same === undefined) return [...held, added];
+  if (same.access.includes(added.access)) return held;
+  return [...held.filter((each) => each !== same), { ...same, access: 'readwrite' }];
+}
+
+/** What is left of permissions without those for exactly the ranges of `revoked`. */
+export function withoutPermissions<Item extends { readonly access: Access }>(
+  held: readonly Item[],
+  revoked: readonly PlanPermission[],
+  rangeOf: (item: Item) => Permission,
+): Item[] {
+  return held.flatMap((item) => {
+    const taken = revoked.filter((each) => isSameRange(fromPlanPermission(each), rangeOf(item)));
+    const left = (['read', 'write'] as const).filter(
+      (access) => item.access.includes(access) && !taken.some((each) => each.access.includes(access)),
+    );
+    return left.length === 2 ? [item] : left.map((access) => ({ ...item, access }));
+  });
+}
+
+export const withoutStoredPermissions = (
+  held: readonly Permission[],
+  revoked: readonly PlanPermission[],
+): Permission[] => withoutPermissions(held, revoked, (each) => each);
+
+/**
+ * The permissions that would still give revoked access, since the store can't exclude keys from one. Those within a
+ * revoked permission were granted separately, and stay.
+ * @param all the permissions among which the revoked ones are looked for
+ */
+export function findConflicts(
+  held: readonly Permission[],
+  revoked: readonly PlanPermission[],
+  all = held,
+): readonly Permission[] {
+  const conflicts = (left: Permission, taken: PlanPermission): boolean => {
+    const gives = (each: Permission): boolean => overlap(toEffectivePermissions([each]), rightsIn([taken]));
+    const isHeld = all.some((each) => gives(each) && isSameRange(each, fromPlanPermission(taken)));
+    const isNarrower = coversPermissions(rightsIn([{ ...taken, access: 'readwrite' }]), toEffectivePermissions([left]));
+    return gives(left) && !(isHeld && isNarrower);
+  };
+  return withoutStoredPermissions(held, revoked).filter((left) => revoked.some((taken) => conflicts(left, taken)));
+}
+
+export const describePermissions = (permissions: readonly Permission[]): string =>
+  formatPermissions(toEffectivePermissions(permissions)).join(', ');
+
+export function conflictHint(conflicts: readonly Permission[]): string {
+  if (conflicts.every((each) => 'prefix' in (toPlanPermission(each) ?? {})))
+    return 'first grant any prefixes to keep, then revoke exactly that permission';
+  return `these options take only prefixes: edit the role in the plan, then run ${command('apply --live')}`;
+}
+
+/** Options take several prefixes, so a name that follows one is read as another. */
+export function findDoubtfulPrefixes(permissions: readonly PlanPermission[]): readonly string[] {
+  const prefixes = permissions.flatMap((each) => ('prefix' in each ? each.prefix : []));
+  const hasPaths = prefixes.some((prefix) => prefix.includes('/'));
+  return [...new Set(prefixes)].flatMap((prefix) => {
+    const quoted = quoteValue(prefix);
+    if (prefix === '') return 'the empty prefix covers every key';
+    if (prefix.includes('*')) return `etcd has no wildcards, so the * in ${quoted} matches only itself`;
+    if (prefix.includes(',')) return `${quoted} is one prefix, with a comma in it; separate several with spaces`;
+    return hasPaths && !prefix.includes('/')
+      ? `${quoted} is used as a prefix; put users and roles before the options`
+      : [];
+  });
+}

@@ -1,0 +1,41 @@
+// Keeps former users from gaining the access of new ones with the same names.
+
+import { requireCa } from '../../artifacts/missing-ca.js';
+import { requireRevocationRecords } from '../../dir/compromised-keys.js';
+import { usersOf } from '../../plan/plan.js';
+import { refuseReadmission } from '../../probes/readmission.js';
+import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
+import type { Workspace } from '../../workspace.js';
+import { revokedCertificatesOf } from '../credentials/certificates.js';
+import { printRevokedUsers } from '../credentials/reconcile-report.js';
+import { revokeFormerHolders } from '../credentials/revoke.js';
+import { deliverRevocations } from '../deliver-certificates.js';
+
+/** Tries whether the revoked certificates with these names are rejected. @throws WizardError `answer-refused` */
+async function requireUnusedNames(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
+  const { plan, dir } = workspace;
+  const revoked = names.length === 0 ? [] : await revokedCertificatesOf(plan, dir, names, now);
+  if (revoked.length > 0) {
+    await expectRejection(workspace, plan, revoked);
+    await deliverRevocations(workspace);
+    await confirmRevocations(workspace, ({ subject }) => names.includes(subject));
+  }
+  await refuseReadmission(workspace, names);
+}
+
+/** Call it before the plan has these users. @param issuedBy as for `revokeFormerHolders` @throws WizardError `answer-refused` */
+export async function revokeAccessOfReusedNames(
+  workspace: Workspace,
+  names: readonly string[],
+  issuedBy: 'portal' | 'any',
+): Promise<void> {
+  const { plan, dir } = workspace;
+  const now = workspace.now();
+  await requireCa(plan, dir);
+  await requireRevocationRecords(dir);
+  for (const revoked of await revokeFormerHolders(workspace, names, issuedBy, now))
+    await printRevokedUsers(workspace, revoked, 'earlier users with the same name');
+  const known = new Set(usersOf(plan).map(({ name }) => name));
+  const added = names.filter((name) => !known.has(name));
+  await requireUnusedNames(workspace, added, now);
+}

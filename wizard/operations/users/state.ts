@@ -1,0 +1,111 @@
+// What a command for users or roles reads before it decides.
+
+import { join } from 'node:path';
+import { pathExists } from '#pki';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { planFacts } from '../../access/desired/facts.js';
+import { openDirSite, readAuthorities } from '../../access/dir-site.js';
+import { readDeclaredAccess } from '../../access/ever-declared.js';
+import type { AccessHistory } from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { readAccessFacts } from '../../access/sync.js';
+import { isUnreachable, withRootClient } from '../../client/client.js';
+import { arePermissionsEqual, toEffectivePermissions } from '../../client/permissions.js';
+import { hasAdminFiles } from '../../dir/admin-files.js';
+import { isAdopted } from '../../dir/adoption.js';
+import { membersFolder } from '../../dir/layout.js';
+import { WizardError } from '../../errors/errors.js';
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
+
+export interface AccessState {
+  readonly plan: Plan;
+  /** With an empty store if that could not be read. */
+  readonly facts: AccessFacts;
+  readonly history: AccessHistory;
+  /** The users that were read from the store; undefined for all. */
+  readonly scope: readonly string[] | undefined;
+  readonly authIsOn: boolean;
+  /** Why the store could not be read. */
+  readonly unreachable: string | undefined;
+}
+
+/** What DIR knows alone. */
+export async function readOfflineState({ plan, dir, now }: Workspace, unreachable: string): Promise<AccessState> {
+  const history = await openHistoryFile(dir).read();
+  const known = await readAuthorities(plan, dir, history, now());
+  const facts = { ...known, store: { roles: new Map(), users: new Map() }, records: undefined, now: now() };
+  return { plan, facts, history, scope: [], authIsOn: false, unreachable };
+}
+
+/** Long enough for an election. Later requests have the client's own limit. */
+const connectTimeoutMs = 15_000;
+
+/**
+ * Reads all roles, and these users or all.
+ * @throws ClusterError if a running cluster rejects it · WizardError `files-refused`
+ */
+export async function readAccessState(workspace: Workspace, scope?: readonly string[]): Promise<AccessState> {
+  const { plan, dir, signal, now } = workspace;
+  if (!(await hasAdminFiles(dir)) && !(await pathExists(join(dir, membersFolder))))
+    return readOfflineState(workspace, 'the plan has not been applied');
+  try {
+    return await withRootClient(plan, dir, async (client) => {
+      const { enabled } = await client.auth.status({ signal, timeoutMs: connectTimeoutMs });
+      const override = { plan: planFacts(plan.access, await readDeclaredAccess(dir)) };
+      const site = await openDirSite(client, { plan, dir, now: now(), signal, copies: 'all', override });
+      const facts = await readAccessFacts(site, { users: scope });
+      return {
+        plan,
+        facts,
+        history: await openHistoryFile(dir).read(),
+        scope,
+        authIsOn: enabled,
+        unreachable: undefined,
+      };
+    });
+  } catch (error) {
+    if (signal.aborted || !isUnreachable(error)) throw error;
+    return readOfflineState(workspace, error.message);
+  }
+}
+
+/** Whether the plan and the store both have this role, with different permissions. */
+export function differsFromPlan({ plan, store }: AccessFacts, role: string): boolean {
+  const [planned, stored] = [plan?.roles.get(role), store.roles.get(role)];
+  if (planned === undefined || stored === undefined || role === rootUserAndRole) return false;
+  return !arePermissionsEqual(toEffectivePermissions(planned), toEffectivePermissions(stored));
+}
+
+/** The own roles of these users that an interrupted command has deleted from the plan, but not yet from the store. */
+export function findLeftoverRoles({ plan, store }: AccessFacts, users: readonly string[]): readonly string[] {
+  const deleted = [...store.roles.keys()].filter(
+    (role) => plan?.everDeclared?.roles.has(role) && !plan.roles.has(role),
+  );
+  return deleted.filter((role) => users.includes(/^(.+)-(reader|writer)\d*$/.exec(role)?.[1] ?? ''));
+}
+
+/** Reads the other users only if it may matter who holds a role. @throws like `readAccessState` */
+export async function readStateOfUsers(workspace: Workspace, names: readonly string[]): Promise<AccessState> {
+  const { roles } = workspace.plan.access;
+  if (roles.some(({ owner }) => owner !== undefined && names.includes(owner))) return readAccessState(workspace);
+  const state = await readAccessState(workspace, names);
+  const differs = roles.some(({ name }) => differsFromPlan(state.facts, name));
+  return differs || findLeftoverRoles(state.facts, names).length > 0 ? readAccessState(workspace) : state;
+}
+
+export const holdersOf = ({ store }: AccessFacts, role: string): readonly string[] =>
+  [...store.users].flatMap(([user, roles]) => (roles.includes(role) ? user : []));
+
+export const notRunningError = (what: string, reason: string): WizardError =>
+  new WizardError('not-running', `${what}: ${reason}`, { hint: 'start the cluster, then run the same command again' });
+
+/** @throws WizardError `not-running` */
+export function requireStore({ unreachable }: AccessState): void {
+  if (unreachable !== undefined) throw notRunningError('the cluster does not respond', unreachable);
+}
+
+/** Grants may be prepared in the plan of a cluster that Quorate has not started. @throws WizardError `not-running` */
+export async function requireStoreOnceStarted({ dir, runtime }: Workspace, state: AccessState): Promise<void> {
+  if ((await runtime.driver.startedMembers(dir)).length > 0 || (await isAdopted(dir))) requireStore(state);
+}

@@ -1,0 +1,65 @@
+// Where a first portal runs.
+
+import { isNameIssuable } from '../certificates/plan-edits.js';
+import { noEdit, type PlanEdit } from '../dir/plan-store.js';
+import type { Session } from '../dir/session.js';
+import { changePlan } from '../operations/change-plan.js';
+import { invalidUserError } from '../operations/users/refusals.js';
+import { withPortal } from '../plan/edit-text.js';
+import type { Plan, PortalSettings, RunMode } from '../plan/plan.js';
+import { canRunPortal } from '../plan/portal-check.js';
+import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { isOwnHost } from '../runtime/ssh/this-machine.js';
+import { detectHostAddress } from '../util/host-address.js';
+import { reopenWorkspace, type Workspace } from '../workspace.js';
+
+/** `port` applies only to a new portal. */
+export interface PortalPlacement {
+  readonly host?: string | undefined;
+  readonly port?: number;
+}
+
+/** The first member's host. No portal is installed beside a pod, so that of pods runs on this machine. */
+function defaultPortalHost(run: RunMode, firstHost: string, mayUseLocalhost: boolean): string {
+  const runsInPods = run === 'static-pod' || run === 'statefulset';
+  const host = runsInPods && !isOwnHost(firstHost) ? (detectHostAddress(firstHost) ?? '127.0.0.1') : firstHost;
+  return host === '127.0.0.1' && mayUseLocalhost ? 'localhost' : host;
+}
+
+/** The default portal settings for a plan without a portal. */
+const portalFor = (
+  { members: [first], cluster }: Plan,
+  { host, port = defaultPortal.port }: PortalPlacement,
+  mayUseLocalhost: boolean,
+): PortalSettings => ({
+  host: host ?? defaultPortalHost(cluster.run, first?.host ?? 'localhost', mayUseLocalhost),
+  ...defaultPortal,
+  port,
+  graceDays: newPortalGraceDays,
+  ...(first !== undefined && host === undefined && canRunPortal(cluster) ? { member: first.name } : {}),
+});
+
+/** Installing the portal beside an adopted member would take that member over. */
+export async function awaitsTakeover(plan: Plan, dir: string): Promise<boolean> {
+  if (!canRunPortal(plan.cluster)) return false;
+  return (await runtimeFor(plan).driver.foreignMembers(dir)).includes(plan.members[0]?.name ?? '');
+}
+
+/** The address at which the members' network reaches this machine. */
+export const ownPortalHost = ({ members }: Plan): string => detectHostAddress(members[0]?.host) ?? 'localhost';
+
+/** Adds a portal to a plan without one, or changes its host. */
+export async function portalEdit({ plan, dir }: Workspace, placement: PortalPlacement): Promise<PlanEdit> {
+  const runsHere = plan.portal === undefined && (await awaitsTakeover(plan, dir));
+  const host = placement.host ?? (runsHere ? ownPortalHost(plan) : undefined);
+  if (plan.portal !== undefined && (host === undefined || host === plan.portal.host)) return noEdit;
+  const portal = portalFor(plan, { ...placement, host }, await isNameIssuable(dir, 'localhost'));
+  return (text) => withPortal(text, portal);
+}
+
+/** Adds the portal to the plan, unless there is one, and writes its files. @returns the plan */
+export async function addPortal(session: Session, placement: PortalPlacement = {}): Promise<Plan> {
+  const edit = await portalEdit(await reopenWorkspace(session), placement);
+  return (await changePlan(session, { edit, explain: invalidUserError, scope: { users: [], portal: true } })).plan;
+}
