@@ -1,0 +1,129 @@
+// The situations in which each command is run. A column returns what is wrong with the result.
+
+import { isDeepStrictEqual } from 'node:util';
+import { commands } from '../../wizard/cli/catalogue/catalogue.js';
+import type { ParsedCommand } from '../../wizard/cli/command.js';
+import { freePort } from '../support/ports.js';
+import type { Ended } from '../support/quorate.js';
+import { changesBetween } from '../support/refusals.js';
+import type { Fixture, Observation } from './fixture.js';
+import type { Row } from './rows.js';
+
+type Column = (fixture: Fixture, row: Row) => Promise<readonly string[]>;
+
+interface Result extends Ended {
+  readonly after: Observation;
+  /** Paths in DIR, `the store` and `the members`. */
+  readonly changed: readonly string[];
+}
+
+async function runAndCompare(fixture: Fixture, line: string, passphrase?: string): Promise<Result> {
+  const before = await fixture.observe();
+  const ended = await fixture.run(line, passphrase);
+  const after = await fixture.observe();
+  const changed = [
+    ...changesBetween(before.files, after.files),
+    ...(isDeepStrictEqual(before.access, after.access) ? [] : ['the store']),
+    ...(before.members === after.members ? [] : ['the members']),
+  ];
+  return { ...ended, after, changed };
+}
+
+const expect = (holds: boolean, problem: string): readonly string[] => (holds ? [] : [problem]);
+
+const succeeded = ({ code, stdout, stderr }: Ended, expected = 0): readonly string[] =>
+  expect(code === expected, `exit code ${code}: ${stderr || stdout}`);
+
+function unchanged({ changed }: Result, among = /./): readonly string[] {
+  const found = changed.filter((each) => among.test(each));
+  return expect(found.length === 0, `changed ${found.join(', ')}`);
+}
+
+const refused = (result: Result): readonly string[] => [
+  ...expect(result.code !== 0, 'was not refused'),
+  ...unchanged(result),
+];
+
+export const commandOf = ({ line }: Pick<Row, 'line'>): ParsedCommand | undefined =>
+  commands
+    .filter((entry): entry is ParsedCommand => entry.kind !== 'passed' && `${line} `.startsWith(`${entry.name} `))
+    .sort((a, b) => b.name.length - a.name.length)[0];
+
+const columns: Readonly<Record<string, Column>> = {
+  async 'a stopped cluster'(fixture, { line, code = 0, savesFirst }) {
+    await fixture.reset('stopped');
+    const result = await runAndCompare(fixture, line);
+    const maySave = savesFirst && !result.stderr.includes('nothing was changed');
+    return result.code === code || maySave ? [] : unchanged(result);
+  },
+
+  async 'a bad last argument'(fixture, { line, bad = 'surplus' }) {
+    await fixture.reset('running');
+    return refused(await runAndCompare(fixture, `${line} ${bad}`));
+  },
+
+  async '--dry-run'(fixture, row) {
+    if (commandOf(row)?.options?.['--dry-run'] === undefined) return [];
+    await fixture.reset('running');
+    return unchanged(await runAndCompare(fixture, `${row.line} --dry-run`));
+  },
+
+  async 'a wrong CA passphrase'(fixture, { line }) {
+    await fixture.reset('running');
+    await fixture.run('cert passphrase');
+    const result = await runAndCompare(fixture, line, 'a mistyped passphrase');
+    return result.code === 0 ? [] : [...unchanged(result), ...expect(/passphrase/.test(result.stderr), result.stderr)];
+  },
+
+  async 'a second run'(fixture, { line, code, second }) {
+    await fixture.reset('running');
+    const first = succeeded(await fixture.run(line), code);
+    if (first.length > 0) return first;
+    const result = await runAndCompare(fixture, line);
+    if (second === 'refused') return refused(result);
+    return [...succeeded(result, code), ...unchanged(result, second === 'repeats' ? /^quorate.yaml|^the store/ : /./)];
+  },
+
+  async 'a pending edit of a role'(fixture, { line, code, applies = [] }) {
+    await fixture.reset('running');
+    fixture.editPlan((text) => text.replace('prefix: /app/ }', '$&, { access: read, prefix: /secret/ }'));
+    const result = await runAndCompare(fixture, line);
+    const { plan, access } = result.after;
+    const isApplied = access?.includes('/secret/') === true;
+    return [
+      ...succeeded(result, code),
+      ...expect(plan.includes('/secret/'), 'the edit is lost'),
+      ...expect(isApplied === applies.includes('roles'), isApplied ? 'it was applied' : 'it was not applied'),
+    ];
+  },
+
+  async 'a pending edit of a member'(fixture, { line, code, applies = [], needsAppliedMembers }) {
+    await fixture.reset('running');
+    const edit = `clientPort: ${await freePort()}, settings: { snapshot-count: 4321 }`;
+    fixture.editPlan((text) => text.replace(/clientPort: \d+/, edit));
+    const result = await runAndCompare(fixture, line);
+    const { stderr, after } = result;
+    if (needsAppliedMembers) return [...refused(result), ...expect(/not applied/.test(stderr), stderr)];
+    const effects =
+      applies.includes('members') || applies.includes('files')
+        ? expect(/will be locked out/.test(stderr), 'no warning of the new port')
+        : unchanged(result, line === 'down' ? /^members/ : /^members\/.*\.env$|^the members|^users\/root\/root.env/);
+    return [
+      ...succeeded(result, code),
+      ...effects,
+      ...expect(after.plan.includes('4321'), 'the edit is lost'),
+      ...expect(!/does not respond|connection refused/.test(stderr), stderr),
+    ];
+  },
+};
+
+/** A line for each failed cell. */
+export async function findProblemsOfRow(fixture: Fixture, row: Row): Promise<readonly string[]> {
+  const problems: string[] = [];
+  await fixture.begin(row.given ?? []);
+  for (const [title, column] of Object.entries(columns)) {
+    const found = await column(fixture, row).catch((error: Error) => [error.message]);
+    if (found.length > 0) problems.push(`${row.line}, with ${title}: ${found.join('; ').replaceAll('\n', ' ')}`);
+  }
+  return problems;
+}
