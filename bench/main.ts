@@ -34,7 +34,7 @@ import { measureSaturated } from './saturated.js';
 import { measure, type Section, sectionOf } from './section.js';
 import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
-import { measureStatus } from './status.js';
+import { measureInviting, measureStatus } from './status.js';
 import { measureSustained } from './sustained.js';
 import { measureCrowd, measureDelivery } from './watching.js';
 
@@ -176,6 +176,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     async () => measureOnboarding(await beginFresh(), rounds, options.baseline),
   ],
   status: [`Medians of ${rounds} runs`, async () => measureStatus(await beginFresh(), rounds)],
+  inviting: ['One run', async () => measureInviting(await beginFresh())],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
   backup: ['One run', () => measureBackup(folder)],
