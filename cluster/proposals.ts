@@ -79,12 +79,9 @@ export class PendingProposals {
     }
   }
 
-  /** Fails the proposals up to `last` as their timeout would, so that their clients can retry sooner. */
-  abandon(last: ProposalId): void {
-    for (const sequence of this.#waiters.keys()) {
-      if (sequence > last.sequence) return;
-      this.#reject(sequence, new ClusterError('timeout-leader-failure', 'the leader was lost before it answered'));
-    }
+  /** Fails a proposal as its timeout would, so that its client need not wait for that. */
+  abandon({ sequence }: ProposalId): void {
+    this.#reject(sequence, new ClusterError('timeout-leader-failure', 'the leader was lost before it answered'));
   }
 
   failAll(error: ClusterError): void {

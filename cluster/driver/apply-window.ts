@@ -11,7 +11,7 @@ const busyShare = 1 / 4;
  * committed entries, so at the member's limit, writes have to queue before the log rather than in it.
  *
  * The window widens while it is full although the member is not busy applying: slow disks and links need more in
- * flight, and lost proposals take up room until they time out.
+ * flight.
  */
 export class ApplyWindow {
   readonly #tickMs: number;

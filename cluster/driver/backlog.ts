@@ -1,8 +1,8 @@
-import type { ProposalId } from '../apply/command.js';
-import { noMember, type Term } from '../numbers.js';
+import { type MemberId, noMember, type Term } from '../numbers.js';
 import type { ProposeResult } from '../raft/core.js';
 import type { Entry } from '../raft/types.js';
 import { ApplyWindow } from './apply-window.js';
+import { bytesOf, InFlightProposals } from './in-flight.js';
 import type { DriverDependencies, DriverOptions, Proposal } from './parts.js';
 
 /**
@@ -11,29 +11,27 @@ import type { DriverDependencies, DriverOptions, Proposal } from './parts.js';
  */
 const proposalBytesMax = 1 << 20;
 
-type BacklogParts = Pick<DriverDependencies, 'raft' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'>;
+type BacklogParts = Pick<DriverDependencies, 'raft' | 'network' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'>;
 
 /**
- * Proposals that raft has not accepted yet, because there is no leader, leadership is being transferred, or a window is
- * full. Their callers have deadlines.
+ * Proposals that raft has not accepted yet, because no leader is reachable, leadership is being transferred, or a window
+ * is full. Commands that were lost in a leader change return here. Their callers have deadlines.
  */
 export class ProposalBacklog {
   readonly #parts: BacklogParts;
   readonly #windowBytes: number;
-  readonly #uncommittedBytesMax: number;
+  readonly #inFlight: InFlightProposals;
   readonly #applyWindow: ApplyWindow;
   #isWindowFull = false;
   #commands: readonly Proposal[] = [];
   #changes: readonly Proposal[] = [];
   #arrived: Proposal[] = [];
-  /** The last command that raft has accepted in each term. */
-  readonly #lastOfTerm = new Map<Term, ProposalId>();
 
-  constructor(parts: BacklogParts, { windowBytes, uncommittedBytesMax, tickMs }: DriverOptions) {
+  constructor(parts: BacklogParts, { windowBytes, tickMs }: DriverOptions) {
     this.#applyWindow = new ApplyWindow(tickMs);
     this.#parts = parts;
     this.#windowBytes = windowBytes;
-    this.#uncommittedBytesMax = uncommittedBytesMax;
+    this.#inFlight = new InFlightProposals(parts.awaited);
   }
 
   /** Whether commands wait until earlier ones are applied. */
@@ -46,6 +44,7 @@ export class ProposalBacklog {
     this.#applyWindow.tick(this.waitsForWindow);
     this.#commands = this.#stillAwaited(this.#commands);
     this.#arrived = this.#stillAwaited(this.#arrived);
+    this.#inFlight.prune();
   }
 
   applied({ data }: Entry, tookMs: number): void {
@@ -59,20 +58,29 @@ export class ProposalBacklog {
 
   /** With `mayPropose` false, commands stay queued. */
   feed(mayPropose: boolean): void {
+    const hasCommands = this.#arrived.length > 0 || this.#commands.length > 0;
+    if (!hasCommands && this.#changes.length === 0) return;
+    if (this.#forwards && !this.#parts.network.canSend(this.#parts.raft.leader)) return;
     if (this.#changes.length > 0) this.#feedChanges();
-    if (mayPropose && (this.#arrived.length > 0 || this.#commands.length > 0)) this.#feedCommands();
+    if (mayPropose && hasCommands) this.#feedCommands();
   }
 
-  /**
-   * Call when the first entry of a term is applied. Commands of earlier terms that are not applied by then were lost in
-   * the leader change.
-   */
-  termBegan(term: Term): void {
-    for (const [earlier, last] of this.#lastOfTerm) {
-      if (earlier >= term) return;
-      this.#lastOfTerm.delete(earlier);
-      this.#parts.abandon(last);
-    }
+  /** Call when the first entry of a term is applied. Returns whether commands have to be proposed again. */
+  termBegan(term: Term): boolean {
+    const { lost, uncertain } = this.#inFlight.takeBefore(term);
+    for (const { id } of uncertain) this.#parts.abandon(id);
+    this.#commands = [...lost, ...this.#commands].sort((a, b) => a.id.sequence - b.id.sequence);
+    return lost.length > 0;
+  }
+
+  /** Call when messages to a member may have been lost. */
+  unreachable(id: MemberId): void {
+    if (id === this.#parts.raft.leader) this.#inFlight.releaseWindow();
+  }
+
+  /** Call before a snapshot replaces the state. */
+  skipEntries(): void {
+    this.#inFlight.skipEntries();
   }
 
   /**
@@ -83,31 +91,31 @@ export class ProposalBacklog {
   }
 
   #feedCommands(): void {
+    const { raft, awaitedBytes } = this.#parts;
     let waiting = this.#stillAwaited(
       this.#commands.length === 0 ? this.#arrived : [...this.#commands, ...this.#arrived],
     );
     this.#arrived = [];
-    let proposedBytes = this.#parts.awaitedBytes() - bytesOf(waiting);
-    const bytesMax = Math.min(this.#forwardedBytesMax, this.#applyWindow.bytes);
+    let proposedBytes = awaitedBytes() - bytesOf(waiting) - this.#inFlight.bytesOutsideWindow;
+    const forwardedBytesMax = this.#forwards ? this.#windowBytes : Number.POSITIVE_INFINITY;
+    const bytesMax = Math.min(forwardedBytesMax, this.#applyWindow.bytes);
+    let verdict: ProposeResult | undefined;
     while (waiting.length > 0 && proposedBytes < bytesMax) {
       const batch = firstBatch(waiting, Math.min(bytesMax - proposedBytes, proposalBytesMax));
-      const verdict = this.#parts.raft.propose(batch.map(({ data }) => data));
-      if (isToWait(verdict)) break;
-      if (verdict === 'full') for (const { id } of batch) this.#parts.refuse(id, 'full');
-      this.#lastOfTerm.set(this.#parts.raft.term, (batch.at(-1) as Proposal).id);
+      verdict = raft.propose(batch.map(({ data }) => data));
+      if (isToWait(verdict) || verdict === 'full') break;
+      this.#inFlight.add(batch, raft.term, raft.fencesProposals);
       waiting = waiting.slice(batch.length);
       proposedBytes += bytesOf(batch);
     }
-    this.#isWindowFull = proposedBytes >= bytesMax;
+    this.#isWindowFull = proposedBytes >= bytesMax || verdict === 'full';
     this.#commands = waiting;
-    if (!this.#isWindowFull) return;
-    this.#refuseOverdue(proposedBytes >= this.#forwardedBytesMax ? 'forwardBy' : 'proposeBy');
-    if (this.#parts.raft.role === 'leader') this.#refuseSurplus();
+    if (this.#isWindowFull) this.#refuseOverdue(proposedBytes >= forwardedBytesMax ? 'forwardBy' : 'proposeBy');
   }
 
-  get #forwardedBytesMax(): number {
+  get #forwards(): boolean {
     const { leader, role } = this.#parts.raft;
-    return leader === noMember || role === 'leader' ? Number.POSITIVE_INFINITY : this.#windowBytes;
+    return leader !== noMember && role !== 'leader';
   }
 
   /** Unlike a timeout, a refusal tells the client that its write was not made. */
@@ -119,26 +127,19 @@ export class ProposalBacklog {
     }
   }
 
-  /** Commands that wait here count towards the leader's limit. The newest are refused. */
-  #refuseSurplus(): void {
-    const { awaitedBytes, refuse } = this.#parts;
-    for (let at = this.#commands.length - 1; at >= 0 && awaitedBytes() > this.#uncommittedBytesMax; at--)
-      refuse((this.#commands[at] as Proposal).id, 'full');
-  }
-
   #feedChanges(): void {
+    const { raft, refuse } = this.#parts;
     let waiting = this.#stillAwaited(this.#changes);
-    for (const { id, data } of waiting) {
-      const verdict = this.#parts.raft.proposeMembership(data);
+    for (const change of waiting) {
+      const verdict = raft.proposeMembership(change.data);
       if (isToWait(verdict)) break;
-      if (verdict === 'full') this.#parts.refuse(id, 'full');
+      if (verdict === 'full') refuse(change.id, 'full');
+      else this.#inFlight.add([change], raft.term, false);
       waiting = waiting.slice(1);
     }
     this.#changes = waiting;
   }
 }
-
-const bytesOf = (proposals: readonly Proposal[]): number => proposals.reduce((sum, { data }) => sum + data.length, 0);
 
 const isToWait = (verdict: ProposeResult): boolean => verdict === 'no-leader' || verdict === 'transferring';
 

@@ -71,11 +71,6 @@ export class Driver {
     return this.#parts.raft.commit;
   }
 
-  /** Whether committed entries wait only for their turn, and not for a disk. */
-  get isApplying(): boolean {
-    return this.#slices.hasEntries;
-  }
-
   status(): RaftStatus {
     return this.#parts.raft.status();
   }
@@ -85,6 +80,7 @@ export class Driver {
     network.onMessages((messages) => this.#receive(messages));
     network.onUnreachable((id) => {
       raft.reportUnreachable(id);
+      this.#backlog.unreachable(id);
       this.#turns.wake();
     });
     network.onStopped((id) => {
@@ -272,7 +268,7 @@ export class Driver {
     const { raft, machine } = this.#parts;
     machine.apply(entry);
     if (entry.kind === 'membership') raft.setMembership(machine.membership);
-    else if (entry.kind === 'empty') this.#backlog.termBegan(entry.term);
+    else if (entry.kind === 'empty' && this.#backlog.termBegan(entry.term)) this.#turns.wake();
   }
 
   #noticeApplyTime(entry: Entry, tookMs: number): void {
@@ -324,6 +320,7 @@ export class Driver {
     this.#installing = true;
     // The snapshot contains these entries.
     this.#slices.clear();
+    this.#backlog.skipEntries();
     const writesBefore = this.#lastWrite;
     const underWay = async () => {
       await writesBefore;

@@ -24,8 +24,6 @@ export interface DriverOptions extends LogCompactionOptions, InboxLimits {
   readonly pauseApplyBytes: number;
   /** Limit for the proposals that a follower has forwarded and not applied yet. */
   readonly windowBytes: number;
-  /** Limit for a leader's own proposals. */
-  readonly uncommittedBytesMax: number;
   readonly slowApplyMs: number;
 }
 
@@ -42,10 +40,10 @@ export interface DriverDependencies {
   awaited(id: ProposalId): boolean;
   /** The size of all proposals that are awaited. */
   awaitedBytes(): number;
-  /** Called for a proposal that raft will never accept; it was not appended anywhere. */
+  /** Called for a proposal that is not in the log, and will not be proposed. */
   refuse(id: ProposalId, reason: 'full'): void;
-  /** Called when the pending proposals up to `last` were probably lost in a leader change. */
-  abandon(last: ProposalId): void;
+  /** Called for a proposal that was probably lost in a leader change, but cannot be repeated safely. */
+  abandon(id: ProposalId): void;
   /** Called when an entry took longer to apply than `slowApplyMs`. */
   onSlowApply(entry: Entry, tookMs: number): void;
   /** Called after each turn that changed role, term or leader. */
@@ -66,6 +64,6 @@ export interface Proposal {
   readonly data: Uint8Array;
   /** If a follower's window is still full at this time, it refuses the command, which would probably time out. */
   readonly forwardBy: number;
-  /** The same for the apply window. It is later, because that window is passed quickly. */
+  /** The same for the other windows. It is later, because they are passed quickly. */
   readonly proposeBy: number;
 }

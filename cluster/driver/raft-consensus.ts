@@ -16,8 +16,6 @@ export interface ConsensusLimits {
   readonly electionMs: number;
   /** etcd uses 5 s plus twice the election timeout. */
   readonly requestTimeoutMs: number;
-  /** Maximum number of committed entries that wait for the disk; above it, requests are refused (etcd: 5000). */
-  readonly applyLagMax: number;
   /** Maximum number of waiting proposals, and of waiting reads. */
   readonly waitingMax: number;
   /** Limit for the data of waiting proposals. The last one may exceed it. */
@@ -135,19 +133,8 @@ export class RaftConsensus implements Consensus {
   #admit(waiting: number): void {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#isRemoved) throw new ClusterError('stopped', 'this member was removed from the cluster');
-    const { driver, machine } = this.#parts;
-    const lag = driver.commitIndex - machine.appliedIndex;
-    const isStalled = lag > this.#limits.applyLagMax && !driver.isApplying;
-    if (isStalled || waiting >= this.#limits.waitingMax) {
-      throw new ClusterError(
-        'too-many-requests',
-        `${waiting} requests are waiting, and ${lag} committed entries are not applied yet`,
-        {
-          waiting,
-          lag,
-        },
-      );
-    }
+    if (waiting >= this.#limits.waitingMax)
+      throw new ClusterError('too-many-requests', `${waiting} requests are waiting; retry later`, { waiting });
   }
 
   /** An entry that peers reject would block all later ones. */

@@ -67,7 +67,6 @@ const uncommittedBytesMax = 8 * defaultWindowBytes;
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({
   electionMs,
   requestTimeoutMs: 5000 + 2 * electionMs,
-  applyLagMax: 5000,
   waitingMax: 50_000,
   waitingBytesMax: 2 * uncommittedBytesMax,
   sweepMs: 100,
@@ -89,7 +88,6 @@ export const driverOptions = ({
   catchUpEntries,
   logBytesMax,
   windowBytes,
-  uncommittedBytesMax,
   inboxMax: 65_536,
   inboxBytesMax: 2 * uncommittedBytesMax,
   slowApplyMs,

@@ -166,7 +166,7 @@ export class Replica {
         awaited: (id) => proposals.has(id),
         awaitedBytes: () => proposals.bytes,
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
-        abandon: (last) => proposals.abandon(last),
+        abandon: (id) => proposals.abandon(id),
         onLeadership: (leadership) => this.#leadershipChanged(leadership),
         onFailure: (error) => this.#failed(error),
       },

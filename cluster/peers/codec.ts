@@ -43,13 +43,13 @@ function fieldsOf(message: Message): Fields {
   const kind = kinds.indexOf(message.kind);
   switch (message.kind) {
     case 'append': {
-      const { prevIndex, prevTerm, commit } = message;
-      return { kind, term, prevIndex, prevTerm, commit, entries: message.entries.map(entryFields) };
+      const { prevIndex, prevTerm, commit, fencing = false } = message;
+      return { kind, term, prevIndex, prevTerm, commit, fencing, entries: message.entries.map(entryFields) };
     }
     case 'snapshot':
       return { kind, term, mark: snapshotMetadataToProto(message.mark) };
     case 'propose':
-      return { kind, term, data: [...message.data] };
+      return term === 0 ? { kind, term, data: [...message.data] } : { kind, term, fencedData: [...message.data] };
     case 'propose-membership':
       return { kind, term, data: [message.data] };
     case 'transfer-leader':
@@ -82,13 +82,14 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
   const term = termOf(fields.term);
   const kind = kinds[fields.kind ?? 0];
   const rejected = fields.rejected ?? false;
+  const fencing = fields.fencing === true;
   const context = int64ToNumber(fields.context);
   switch (kind) {
     case 'append': {
       const prevIndex = indexOf(fields.prevIndex);
       const entries = (fields.entries ?? []).map((entry, at) => entryOf(entry, index(prevIndex + 1 + at)));
       const prevTerm = termOf(fields.prevTerm);
-      return { kind, from, to, term, prevIndex, prevTerm, entries, commit: indexOf(fields.commit) };
+      return { kind, from, to, term, prevIndex, prevTerm, entries, commit: indexOf(fields.commit), fencing };
     }
     case 'append-reply': {
       const hintIndex = indexOf(fields.hintIndex);
@@ -98,7 +99,7 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
     case 'commit':
       return { kind, from, to, term, lastIndex: indexOf(fields.lastIndex), lastTerm: termOf(fields.lastTerm) };
     case 'heartbeat':
-      return { kind, from, to, term, commit: indexOf(fields.commit), context };
+      return { kind, from, to, term, commit: indexOf(fields.commit), context, fencing };
     case 'heartbeat-reply':
     case 'read-index':
       return { kind, from, to, term, context };
@@ -121,7 +122,7 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
     case 'timeout-now':
       return { kind, from, to, term };
     case 'propose':
-      return { kind, from, to, term, data: fields.data ?? [] };
+      return { kind, from, to, term, data: (term === 0 ? fields.data : fields.fencedData) ?? [] };
     case 'propose-membership':
       return { kind, from, to, term, data: fields.data?.[0] ?? noBytes };
     case 'transfer-leader':

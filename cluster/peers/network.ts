@@ -27,6 +27,8 @@ export interface PeerNetwork {
    * entries' bytes are encoded later and must not change.
    */
   send(messages: readonly Message[]): void;
+  /** False while messages to a peer would wait for a connection, in a small queue that drops the oldest. */
+  canSend(to: MemberId): boolean;
   /**
    * Calls back with each batch from a peer; `from` is verified, `to` is this member. Only one callback. Until it is
    * set, this member neither connects to peers nor accepts their connections; they keep their messages and retry soon.

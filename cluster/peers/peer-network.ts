@@ -146,6 +146,10 @@ export class TcpPeerNetwork implements PeerNetwork {
     for (const [to, own] of byReceiver(messages)) this.#connections.get(to)?.link.send(own, encoder);
   }
 
+  canSend(to: MemberId): boolean {
+    return this.connectedMs(to) > 0;
+  }
+
   onMessages(callback: OnMessages): void {
     const isFirst = this.#onMessages === undefined;
     this.#onMessages = callback;

@@ -18,6 +18,7 @@ const bytesOf = (data: readonly Uint8Array[]): number => data.reduce((sum, { len
  */
 export class Leader implements RoleBehaviour {
   readonly role = 'leader';
+  readonly fencesProposals = true;
   readonly #core: RaftCore;
   readonly #transitions: RoleTransitions;
   readonly #replication: Replication;
@@ -30,6 +31,9 @@ export class Leader implements RoleBehaviour {
   readonly #roundOf = (id: MemberId): number =>
     id === this.#core.id ? this.#reads.round : (this.#replication.progress.get(id)?.readRound ?? 0);
   #heartbeatElapsed = 0;
+  /** Forwarded during a transfer, and appended if it fails. If it succeeds, their followers propose them again. */
+  readonly #held: (readonly Uint8Array[])[] = [];
+  #heldBytes = 0;
 
   constructor(core: RaftCore, transitions: RoleTransitions, electedAlone: boolean) {
     this.#core = core;
@@ -59,6 +63,7 @@ export class Leader implements RoleBehaviour {
   tick(): void {
     this.#transfer.tick();
     this.#transferIfRemoved();
+    if (!this.#transfer.isUnderWay) this.#appendHeld();
     this.#transferIfStalled();
     this.#heartbeatElapsed += 1;
     if (this.#heartbeatElapsed >= this.#core.options.heartbeatTicks) this.#heartbeat();
@@ -69,7 +74,7 @@ export class Leader implements RoleBehaviour {
   step(message: Message): void {
     switch (message.kind) {
       case 'propose':
-        this.#acceptForwarded(message.data);
+        if (message.term === 0 || message.term === this.#core.term) this.#acceptForwarded(message.data);
         break;
       case 'propose-membership':
         this.proposeMembership(message.data);
@@ -150,8 +155,19 @@ export class Leader implements RoleBehaviour {
 
   /** A follower would not learn of a refusal, so its proposals have room that the leader's own cannot take. */
   #acceptForwarded(data: readonly Uint8Array[]): void {
-    if (this.#transfer.isUnderWay || this.#uncommitted.bytes >= 2 * this.#uncommittedBytesMax) return;
-    this.#append('command', data, bytesOf(data));
+    if (this.#uncommitted.bytes + this.#heldBytes >= 2 * this.#uncommittedBytesMax) return;
+    const bytes = bytesOf(data);
+    if (this.#transfer.isUnderWay) {
+      this.#held.push(data);
+      this.#heldBytes += bytes;
+    } else {
+      this.#append('command', data, bytes);
+    }
+  }
+
+  #appendHeld(): void {
+    for (const data of this.#held.splice(0)) this.#append('command', data, bytesOf(data));
+    this.#heldBytes = 0;
   }
 
   #append(kind: EntryKind, data: readonly Uint8Array[], bytes: number): void {

@@ -86,6 +86,11 @@ export class Raft {
     return this.#core.membership;
   }
 
+  /** Whether commands that are proposed now can enter the log only in the current term. */
+  get fencesProposals(): boolean {
+    return this.#behaviour.fencesProposals;
+  }
+
   /** How often this member has started a leadership transfer because its disk had stalled. */
   get diskStalls(): number {
     return this.#core.diskStalls;
@@ -119,8 +124,8 @@ export class Raft {
   }
 
   /**
-   * A follower forwards the request to its leader. The leader refuses proposals during a transfer and gives up after an
-   * election timeout.
+   * A follower forwards the request to its leader. The leader appends no proposals during a transfer, and gives up after
+   * an election timeout.
    */
   transferLeadership(to: MemberId): void {
     this.#behaviour.transferLeadership(to);
@@ -293,7 +298,7 @@ export class Raft {
   }
 }
 
-/** These carry no term: they are valid in any. */
+/** These never change the receiver's term. */
 const isRequestToLeader = ({ kind }: Message): boolean =>
   kind === 'propose' || kind === 'propose-membership' || kind === 'read-index' || kind === 'transfer-leader';
 

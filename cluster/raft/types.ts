@@ -40,8 +40,8 @@ interface Envelope {
   readonly from: MemberId;
   readonly to: MemberId;
   /**
-   * The sender's term. In pre-vote requests: the term it would campaign in. 0 on messages without a term (`propose`,
-   * `read-index`).
+   * The sender's term. In pre-vote requests: the term it would campaign in. 0 on requests to the leader that are valid
+   * in any term, such as `read-index`.
    */
   readonly term: Term;
 }
@@ -54,6 +54,8 @@ export type Message = Envelope &
         readonly prevTerm: Term;
         readonly entries: readonly Entry[];
         readonly commit: Index;
+        /** Whether the leader accepts fenced proposals. Those up to version 0.6.0 do not. */
+        readonly fencing?: boolean;
       }
     /**
      * Accepted: `index` is the last matching entry. Rejected: `index` is the refused prevIndex; the hints say where to
@@ -72,7 +74,7 @@ export type Message = Envelope &
      */
     | { readonly kind: 'commit'; readonly lastIndex: Index; readonly lastTerm: Term }
     /** `context` 0: no read waits for the reply. */
-    | { readonly kind: 'heartbeat'; readonly commit: Index; readonly context: number }
+    | { readonly kind: 'heartbeat'; readonly commit: Index; readonly context: number; readonly fencing?: boolean }
     | { readonly kind: 'heartbeat-reply'; readonly context: number }
     | {
         readonly kind: 'vote' | 'pre-vote';
@@ -95,7 +97,7 @@ export type Message = Envelope &
      */
     | { readonly kind: 'snapshot'; readonly mark: SnapshotMetadata }
     | { readonly kind: 'timeout-now' }
-    /** Follower to leader. */
+    /** Follower to leader. With a term it is fenced: it is appended in that term, or not at all. */
     | { readonly kind: 'propose'; readonly data: readonly Uint8Array[] }
     /** Follower to leader: a membership change, which the leader queues. */
     | { readonly kind: 'propose-membership'; readonly data: Uint8Array }

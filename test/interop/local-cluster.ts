@@ -124,6 +124,16 @@ export class LocalCluster {
     }
   }
 
+  /** The name of the leader, as the first member knows it. */
+  leader(): Promise<string> {
+    return this.as('root', async (client) => {
+      const { leader } = await client.status(this.endpoints[0] as string);
+      const name = (await client.memberList()).find(({ id }) => id === leader)?.name;
+      if (name === undefined) throw new Error('there is no leader');
+      return name;
+    });
+  }
+
   /** What a member has logged. */
   log(member: string): string {
     return readFileSync(logPath(this.dir, member), 'utf8');

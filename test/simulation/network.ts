@@ -111,6 +111,7 @@ export class SimulatedNetwork {
         if (this.bytesPerMs === undefined) for (const message of messages) this.#send(place, message);
         else this.#enqueue(life, messages);
       },
+      canSend: (to) => this.bytesPerMs === undefined || this.#passes(place.id, to),
       onMessages: (callback) => {
         receiver.messages = callback;
       },

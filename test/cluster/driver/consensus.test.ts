@@ -79,7 +79,7 @@ const firstAppend = (leaderTerm: number): Extract<Message, { kind: 'append' }> =
   commit: index(1),
 });
 
-test('a change that was lost with its leader fails when the next term begins, before its deadline', async (t) => {
+test('a change that was sent to a leader without fencing fails when the next term begins, and is not repeated', async (t) => {
   const rig = await lonelyRig(t, { requestTimeoutMs: 60_000 });
   await rig.receive(heartbeat);
   const lost = codeOf(propose(rig));
@@ -89,6 +89,24 @@ test('a change that was lost with its leader fails when the next term begins, be
   await rig.pass(100);
   t.is(await Promise.race([lost, 'pending']), 'timeout-leader-failure');
   t.is(await Promise.race([sentToNewLeader, 'pending']), 'pending');
+  t.is(rig.sent.filter(({ kind }) => kind === 'propose').length, 2);
+});
+
+test('a fenced change is repeated only once the next term has a committed entry, unless it was cancelled', async (t) => {
+  const rig = await lonelyRig(t);
+  const forwarded = (): number[] =>
+    rig.sent.flatMap((message) => (message.kind === 'propose' ? message.data.map(() => message.term) : []));
+  await rig.receive({ ...heartbeat, fencing: true });
+  const caller = new AbortController();
+  void codeOf(propose(rig));
+  void codeOf(rig.consensus.propose(put('k', 'v'), undefined, caller.signal));
+  await rig.pass(10);
+  caller.abort();
+  await rig.receive({ ...firstAppend(2), fencing: true, commit: index(0) });
+  await rig.pass(200);
+  t.deepEqual(forwarded(), [1, 1]);
+  await rig.receive({ ...firstAppend(2), fencing: true });
+  t.deepEqual(forwarded(), [1, 1, 2]);
 });
 
 test("a warning says when the leader's log contradicts a committed entry", async (t) => {

@@ -53,7 +53,6 @@ export interface Rig {
 export const defaults: ConsensusLimits = {
   electionMs: electionTicks * tickMs,
   requestTimeoutMs: 1000,
-  applyLagMax: 100,
   waitingMax: 100,
   waitingBytesMax: 64 << 20,
   sweepMs: 50,
@@ -82,6 +81,7 @@ export async function buildRig(
   let receive: (messages: readonly Message[]) => void = () => {};
   const network: PeerNetwork = {
     send: (messages) => void sent.push(...messages),
+    canSend: () => connectedMs > 0,
     onMessages: (callback) => {
       receive = callback;
     },
@@ -135,7 +135,7 @@ export async function buildRig(
       awaited: (id) => proposals.has(id),
       awaitedBytes: () => proposals.bytes,
       refuse: () => t.fail('nothing is refused here'),
-      abandon: (last) => proposals.abandon(last),
+      abandon: (id) => proposals.abandon(id),
       onLeadership: ({ leader }) => consensus.leaderIs(leader),
       onFailure: (error) => {
         failures.push(error);
@@ -151,7 +151,6 @@ export async function buildRig(
       catchUpEntries: 1000,
       logBytesMax: 256 << 20,
       windowBytes: 8 << 20,
-      uncommittedBytesMax: 64 << 20,
       inboxMax: 100,
       inboxBytesMax: 64 << 20,
       slowApplyMs: 100,

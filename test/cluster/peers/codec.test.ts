@@ -1,4 +1,5 @@
 import test from 'ava';
+import { quorate } from '../../../cluster/wire/generated/messages.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.js';
@@ -25,6 +26,7 @@ const append = fc
     prevIndex: fc.nat().map(index),
     prevTerm: anyTerm,
     commit: anyIndex,
+    fencing: fc.boolean(),
     entries: fc.array(fc.record({ term: anyTerm, kind: entryKind, data: bytes }), { maxLength: 5 }),
   })
   .map(
@@ -46,7 +48,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   append,
   simple('append-reply', { rejected: anyBoolean, index: anyIndex, hintIndex: anyIndex, hintTerm: anyTerm }),
   simple('commit', { lastIndex: anyIndex, lastTerm: anyTerm }),
-  simple('heartbeat', { commit: anyIndex, context: number }),
+  simple('heartbeat', { commit: anyIndex, context: number, fencing: anyBoolean }),
   simple('heartbeat-reply', { context: number }),
   simple('vote', vote),
   simple('pre-vote', vote),
@@ -55,6 +57,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   simple('snapshot', { mark }),
   simple('timeout-now', {}),
   simple('propose', { data: fc.array(bytes, { maxLength: 3 }) }),
+  simple('propose', { term: fc.constant(term(0)), data: fc.array(bytes, { maxLength: 3 }) }),
   simple('propose-membership', { data: bytes }),
   simple('read-index', { context: number }),
   simple('read-index-reply', { context: number, index: anyIndex }),
@@ -93,4 +96,10 @@ test('invalid batches and unknown message kinds are refused', (t) => {
   t.is(refused('0affffffff0f'), 'invalid-argument');
   t.is(refused('0a020863'), 'invalid-argument');
   t.is(refused('0a042a021063'), 'invalid-argument');
+});
+
+test('a version that would ignore the fence of a proposal finds no commands in it', (t) => {
+  const proposals = [0, 7].map((fence): Message => ({ ...envelope, kind: 'propose', term: term(fence), data: [Buffer.from('x')] }));
+  const { messages } = quorate.PeerBatch.decode(encodeBatch(proposals));
+  t.deepEqual(messages.map(({ data }) => data?.length), [1, 0]);
 });

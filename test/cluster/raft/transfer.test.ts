@@ -53,6 +53,20 @@ test('a transfer to a member that does not respond is cancelled after an electio
   t.is(raft.propose([bytes('a')]), 'accepted');
 });
 
+test('a limited amount of forwarded proposals is held during a transfer, and appended once if it fails', (t) => {
+  const cluster = new SimulatedCluster(3, { uncommittedBytesMax: 4 });
+  cluster.elect(1);
+  cluster.isolate(3);
+  const { raft } = cluster.member(1);
+  const before = raft.lastIndex;
+  raft.transferLeadership(three);
+  for (let n = 0; n < 5; n++) cluster.member(2).raft.propose([bytes('1234')]);
+  cluster.run(9);
+  t.is(raft.lastIndex, before);
+  cluster.run(5);
+  t.is(raft.commit - before, 2);
+});
+
 test('leadership is not transferred to learners, unknown members or the leader itself', (t) => {
   const cluster = new SimulatedCluster(2, { learners: 1 });
   cluster.elect(1);
