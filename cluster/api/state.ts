@@ -71,7 +71,7 @@ export interface ApiState {
   readonly alarms: Alarms;
   readonly downgrade: DowngradeState;
   /** Copies and checksums of the whole state. */
-  readonly maintenance: Pick<Maintenance, 'hash' | 'hashKeys' | 'snapshot'>;
+  readonly maintenance: Pick<Maintenance, 'hash' | 'hashKeys' | 'snapshot' | 'suspectDamage'>;
   readonly storage: Storage;
   readonly watches: Pick<WatchHub, 'open' | 'size' | 'pendingEvents'>;
   /** Interval of progress notifications to watchers that requested them. */

@@ -11,7 +11,10 @@ import type { DriverDependencies, DriverOptions, Proposal } from './parts.js';
  */
 const proposalBytesMax = 1 << 20;
 
-type BacklogParts = Pick<DriverDependencies, 'raft' | 'network' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'>;
+type BacklogParts = Pick<
+  DriverDependencies,
+  'raft' | 'network' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'
+>;
 
 /**
  * Proposals that raft has not accepted yet, because no leader is reachable, leadership is being transferred, or a window

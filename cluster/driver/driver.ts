@@ -9,7 +9,7 @@ import { CommitNotices } from './commit-notices.js';
 import { Inbox } from './inbox.js';
 import { installSnapshot } from './installation.js';
 import type { DriverDependencies, DriverOptions, Leadership, Proposal } from './parts.js';
-import { sendSnapshot } from './snapshot-sending.js';
+import { SnapshotSender } from './snapshot-sending.js';
 import { StateCommitter } from './state-commits.js';
 import { TurnScheduler } from './turns.js';
 
@@ -33,6 +33,7 @@ export class Driver {
   readonly #inbox: Inbox;
   readonly #slices: ApplySlices;
   readonly #notices: CommitNotices;
+  readonly #snapshotSender: SnapshotSender;
   #stoppedPeers: MemberId[] = [];
   #ticks = 0;
   #writesUnderWay = 0;
@@ -58,6 +59,13 @@ export class Driver {
       wake: () => this.#turns.wake(),
     });
     this.#commits = new StateCommitter({ ...parts, onFailure: (error) => this.fail(error) }, options);
+    this.#snapshotSender = new SnapshotSender({
+      ...parts,
+      report: (to, outcome) => {
+        parts.raft.reportSnapshot(to, outcome);
+        this.#turns.wake();
+      },
+    });
     this.#turns = new TurnScheduler(parts.clock, () => this.#takeTurn());
     this.#leadership = leadershipOf(parts.raft);
     this.#log = new RateLimitedLog(parts.logger, 10_000, () => parts.clock.now());
@@ -86,6 +94,7 @@ export class Driver {
     network.onStopped((id) => {
       // Handled after the peer's queued messages, which would otherwise make this member follow it again.
       this.#stoppedPeers.push(id);
+      this.#snapshotSender.peerStopped(id);
       this.#turns.wake();
     });
     network.onSnapshot(async (from, mark, file) => {
@@ -98,6 +107,7 @@ export class Driver {
     const tick = () => {
       this.#noticeLateTick();
       this.#backlog.tick();
+      this.#snapshotSender.tick();
       // Ticks are not counted during a snapshot installation, because messages are not handled either.
       if (!this.#installing) this.#ticks += 1;
       this.#turns.wake();
@@ -282,7 +292,7 @@ export class Driver {
   #send(messages: readonly Message[]): void {
     const leaving = messages.filter(({ kind }) => kind !== 'snapshot');
     if (leaving.length > 0) this.#notices.send(leaving);
-    for (const { kind, to } of messages) if (kind === 'snapshot') this.#sendSnapshot(to);
+    for (const { kind, to } of messages) if (kind === 'snapshot') void this.#snapshotSender.send(to);
   }
 
   #persist({ entries, hardState, afterDurable }: Ready): void {
@@ -307,13 +317,6 @@ export class Driver {
       this.#turns.wake();
     };
     this.#lastWrite = write.then(done).catch((error: unknown) => this.fail(error));
-  }
-
-  #sendSnapshot(to: MemberId): void {
-    void sendSnapshot(this.#parts, to).then((result) => {
-      this.#parts.raft.reportSnapshot(to, result);
-      this.#turns.wake();
-    });
   }
 
   #install(ready: Ready, mark: SnapshotMetadata): void {

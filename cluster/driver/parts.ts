@@ -44,6 +44,8 @@ export interface DriverDependencies {
   refuse(id: ProposalId, reason: 'full'): void;
   /** Called for a proposal that was probably lost in a leader change, but cannot be repeated safely. */
   abandon(id: ProposalId): void;
+  /** Called after a failure that damage to this member's data file would explain. */
+  suspectDamage(): void;
   /** Called when an entry took longer to apply than `slowApplyMs`. */
   onSlowApply(entry: Entry, tookMs: number): void;
   /** Called after each turn that changed role, term or leader. */

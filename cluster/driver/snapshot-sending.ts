@@ -1,32 +1,82 @@
+import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { LogFields } from '../logger.js';
 import type { MemberId } from '../numbers.js';
 import type { DriverDependencies } from './parts.js';
 import type { SnapshotFiles } from './snapshots.js';
 
 const progressIntervalMs = 5000;
+/** The pause after a failed snapshot starts at one tick, and grows to 30 s with the default heartbeat interval. */
+const pauseGrowth = 4;
+const maxPauseTicks = 300;
 
-interface SendingParts extends Pick<DriverDependencies, 'network' | 'clock' | 'logger'> {
+/** These say nothing about the sender's data. */
+const unrelatedToData: ReadonlySet<ClusterErrorCode> = new Set([
+  'connection-failed',
+  'cancelled',
+  'stopped',
+  'disk-full',
+]);
+
+interface SendingParts extends Pick<DriverDependencies, 'network' | 'clock' | 'logger' | 'suspectDamage'> {
   readonly snapshots: Pick<SnapshotFiles, 'send'>;
+  /** Tells raft the outcome. After a failure, it asks for another snapshot if the member still needs one. */
+  report(to: MemberId, outcome: 'sent' | 'failed'): void;
 }
 
-/** Sends a copy of the state to a member, and logs the progress and the outcome. Never rejects. */
-export async function sendSnapshot(
-  { snapshots, network, clock, logger }: SendingParts,
-  to: MemberId,
-): Promise<'sent' | 'failed'> {
-  let progress: LogFields = { to, phase: 'copying' };
-  logger.info('sending a snapshot', { to });
-  const stopLogging = clock.every(progressIntervalMs, () => logger.info('snapshot in progress', progress));
-  try {
-    await snapshots.send(to, network, (sent, total) => {
-      progress = { to, phase: 'transferring', 'sent-bytes': sent, 'total-bytes': total };
-    });
-    logger.info('sent a snapshot', { to });
-    return 'sent';
-  } catch (error) {
-    logger.warn('failed to send a snapshot', { to, error });
-    return 'failed';
-  } finally {
-    stopLogging();
+/** Sends copies of the state to other members, and backs off after failures by reporting them late. */
+export class SnapshotSender {
+  readonly #parts: SendingParts;
+  /** Since the last snapshot that arrived. */
+  readonly #failures = new Map<MemberId, number>();
+  readonly #pauseTicks = new Map<MemberId, number>();
+
+  constructor(parts: SendingParts) {
+    this.#parts = parts;
+  }
+
+  /** Logs the progress and the outcome. Never rejects. */
+  async send(to: MemberId): Promise<void> {
+    // A new term has begun. The report at the end of the pause answers this request too.
+    if (this.#pauseTicks.has(to)) return;
+    const { snapshots, network, clock, logger, report } = this.#parts;
+    let progress: LogFields = { to, phase: 'copying' };
+    logger.info('sending a snapshot', { to });
+    const stopLogging = clock.every(progressIntervalMs, () => logger.info('snapshot in progress', progress));
+    try {
+      await snapshots.send(to, network, (sent, total) => {
+        progress = { to, phase: 'transferring', 'sent-bytes': sent, 'total-bytes': total };
+      });
+      logger.info('sent a snapshot', { to });
+      this.#failures.delete(to);
+      report(to, 'sent');
+    } catch (error) {
+      logger.warn('failed to send a snapshot', { to, error });
+      this.#failed(to, error);
+    } finally {
+      stopLogging();
+    }
+  }
+
+  tick(): void {
+    for (const [to, ticks] of this.#pauseTicks) {
+      if (ticks > 1) this.#pauseTicks.set(to, ticks - 1);
+      else this.#endPause(to);
+    }
+  }
+
+  /** A member that is restarted may have been repaired, so it need not wait. */
+  peerStopped(id: MemberId): void {
+    this.#endPause(id);
+  }
+
+  #endPause(to: MemberId): void {
+    if (this.#pauseTicks.delete(to)) this.#parts.report(to, 'failed');
+  }
+
+  #failed(to: MemberId, error: unknown): void {
+    const failures = this.#failures.get(to) ?? 0;
+    this.#failures.set(to, failures + 1);
+    this.#pauseTicks.set(to, Math.min(pauseGrowth ** failures, maxPauseTicks));
+    if (!(error instanceof ClusterError && unrelatedToData.has(error.code))) this.#parts.suspectDamage();
   }
 }

@@ -10,6 +10,8 @@ interface CorruptionOptions {
   readonly peers: () => readonly MemberId[];
   readonly hashKeys: (at: Revision) => Promise<KvHash>;
   readonly ask: AskPeer;
+  /** Has a member check its data file, and stop if that is damaged. @throws ClusterError store-damaged, timeout */
+  readonly verify: (member: MemberId) => Promise<unknown>;
   readonly linearize: () => Promise<void>;
   /** Raises the CORRUPT alarm for a member, or for member 0 when it is unclear whose data is wrong. */
   readonly raise: (member: MemberId) => void;
@@ -56,7 +58,7 @@ export class CorruptionChecker {
     );
   }
 
-  /** Raises the alarm where data differs. */
+  /** Raises the alarm where data differs, unless a damaged file explains it: the alarm would block healthy members too. */
   async now(): Promise<void> {
     const { self, linearize, hashKeys, logger, raise } = this.#options;
     const { own, peers } = await this.#commonHashes();
@@ -67,6 +69,7 @@ export class CorruptionChecker {
       ...peers.filter(({ hash }) => isAhead(hash, later)).map(({ id }) => id),
       ...minority([{ id: self, hash: own }, ...peers.filter(({ hash }) => hash.compacted === own.compacted)]),
     ];
+    if (suspects.length > 0 && (await this.#stopDamaged([self, ...peers.map(({ id }) => id)]))) return;
     for (const member of new Set(suspects)) {
       logger.error('the data of a member differs from the other members', {
         revision: own.revision,
@@ -77,6 +80,21 @@ export class CorruptionChecker {
       raise(member);
     }
     logger.debug('compared the data of all members', { revision: own.revision, peers: peers.length });
+  }
+
+  /** Returns whether one of the members has found damage in its own data file. */
+  async #stopDamaged(members: readonly MemberId[]): Promise<boolean> {
+    const { verify, logger } = this.#options;
+    const checks = members.map(async (id) => {
+      try {
+        await retryOnTimeout(() => verify(id));
+        return false;
+      } catch (error) {
+        logger.warn("failed to verify a member's data file", { member: formatHexId(id), error });
+        return hasCode(error, 'store-damaged');
+      }
+    });
+    return (await Promise.all(checks)).includes(true);
   }
 
   /** The hashes at this member's revision, or at the latest one that its peers have too. */
@@ -176,16 +194,20 @@ export class HashKvResponder {
 }
 
 /**
- * Maximum number of requests to a peer for one hash: hashing a million keys takes longer than one request's timeout.
+ * Maximum number of requests to a peer for one result: reading a million keys takes longer than one request's timeout.
  */
 const asksMax = 12;
 
 /** @throws ClusterError the peer's own error, connection-failed, timeout */
 async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KvHash> {
   const request = etcdserverpb.HashKVRequest.encode({ revision: at }).finish();
+  return hashOf(await retryOnTimeout(() => ask(peer, request)));
+}
+
+async function retryOnTimeout<Result>(ask: () => Promise<Result>): Promise<Result> {
   for (let asked = 1; ; asked++) {
     try {
-      return hashOf(await ask(peer, request));
+      return await ask();
     } catch (error) {
       if (asked === asksMax || !hasCode(error, 'timeout')) throw error;
     }

@@ -32,6 +32,7 @@ export class Maintenance {
   readonly #options: MaintenanceOptions;
   readonly #metrics: Metrics;
   #snapshots = 0;
+  #verifying: Promise<void> | undefined;
 
   constructor(options: MaintenanceOptions) {
     this.#options = options;
@@ -50,7 +51,23 @@ export class Maintenance {
 
   /** Slowly reads the whole data file and checks it for damage. @throws ClusterError store-damaged, stopped */
   verify(): Promise<void> {
-    return this.#viewed((view) => this.#verify(view, () => setTimeout(verifyPauseMs)));
+    return this.#viewed((view) => view.verify(() => setTimeout(verifyPauseMs)));
+  }
+
+  /** Like `verify`, without its pauses. Concurrent callers share one check. */
+  verifyNow(): Promise<void> {
+    this.#verifying ??= this.#viewed((view) => view.verify(() => yieldToEventLoop(undefined))).finally(() => {
+      this.#verifying = undefined;
+    });
+    return this.#verifying;
+  }
+
+  /**
+   * Checks the data file in the background, after an error that may also come from a copy, a connection or a peer.
+   * Only damage to the file itself reaches `onDamage`.
+   */
+  suspectDamage(): void {
+    this.verifyNow().catch(() => {});
   }
 
   /**
@@ -68,7 +85,7 @@ export class Maintenance {
         const file = await SnapshotFile.write(folder, toEtcdBuckets(view, term(), signal));
         try {
           // Verified after it was read.
-          await this.#verify(view, () => yieldToEventLoop(signal));
+          await view.verify(() => yieldToEventLoop(signal));
           return file;
         } catch (error) {
           await file.close();
@@ -80,15 +97,6 @@ export class Maintenance {
     }
   }
 
-  async #verify(view: VerifiableReadView, rest: () => Promise<unknown>): Promise<void> {
-    try {
-      await view.verify(rest);
-    } catch (error) {
-      if (hasCode(error, 'store-damaged')) this.#options.onDamage?.(error);
-      throw error;
-    }
-  }
-
   async #timed<Result>(seconds: Histogram, work: (view: VerifiableReadView) => Promise<Result>): Promise<Result> {
     const began = performance.now();
     const result = await this.#viewed(work);
@@ -97,11 +105,17 @@ export class Maintenance {
   }
 
   async #viewed<Result>(work: (view: VerifiableReadView) => Promise<Result>): Promise<Result> {
-    const view = await this.#options.view();
+    let view: VerifiableReadView | undefined;
     try {
+      view = await this.#options.view();
       return await work(view);
+    } catch (error) {
+      if (hasCode(error, 'store-damaged')) this.#options.onDamage?.(error);
+      // LMDB and the decoders of rows throw errors of their own.
+      else if (!(error instanceof ClusterError)) this.suspectDamage();
+      throw error;
     } finally {
-      view.close();
+      view?.close();
     }
   }
 }

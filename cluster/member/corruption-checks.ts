@@ -16,7 +16,9 @@ interface CorruptionCheckParts {
   readonly logger: Logger;
 }
 
-const topic = 'hash-kv';
+const hashTopic = 'hash-kv';
+const verifyTopic = 'verify';
+const noBytes = new Uint8Array();
 /** Interval for verifying the data file, because disks can corrupt data long after it was written. */
 const verifyMs = 12 * 3600 * 1000;
 
@@ -35,7 +37,8 @@ export class CorruptionMonitor {
       self,
       peers: () => state.members.list().flatMap(({ id }) => (id === self ? [] : [id])),
       hashKeys: (at) => maintenance.hashKeys(at),
-      ask: (to, request) => network.ask(to, topic, request),
+      ask: (to, request) => network.ask(to, hashTopic, request),
+      verify: (id) => (id === self ? maintenance.verifyNow() : network.ask(id, verifyTopic, noBytes)),
       linearize: () => consensus.linearize(),
       raise: (member) => {
         const alarm = { kind: 'alarm', change: 'raise', member, alarm: 'corrupt' } as const;
@@ -44,7 +47,8 @@ export class CorruptionMonitor {
       logger,
     });
     const answers = new HashKvResponder((at) => maintenance.hashKeys(at));
-    network.onRequest(topic, (_, request) => answers.answer(request));
+    network.onRequest(hashTopic, (_, request) => answers.answer(request));
+    network.onRequest(verifyTopic, () => maintenance.verifyNow().then(() => noBytes));
     // Unlike etcd's, our hash does not depend on how far a compaction has progressed, so both flags use the same
     // comparison.
     const periods = [

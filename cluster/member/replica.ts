@@ -6,7 +6,7 @@ import type { Leadership } from '../driver/parts.js';
 import { RaftConsensus } from '../driver/raft-consensus.js';
 import { LinearizableReads } from '../driver/reads.js';
 import { SnapshotFiles } from '../driver/snapshots.js';
-import { ClusterError } from '../errors.js';
+import { ClusterError, hasCode } from '../errors.js';
 import { LeaseDeadlines, type LeaseKeeper, type Lessor } from '../lease/index.js';
 import { Log } from '../log/log.js';
 import { Maintenance } from '../maintenance/index.js';
@@ -167,6 +167,7 @@ export class Replica {
         awaitedBytes: () => proposals.bytes,
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
         abandon: (id) => proposals.abandon(id),
+        suspectDamage: () => this.maintenance.suspectDamage(),
         onLeadership: (leadership) => this.#leadershipChanged(leadership),
         onFailure: (error) => this.#failed(error),
       },
@@ -263,6 +264,7 @@ export class Replica {
     } catch (error) {
       // The caller may be gone by now.
       logger.warn('failed to defragment', { error });
+      if (!hasCode(error, 'disk-full')) this.maintenance.suspectDamage();
       throw error;
     }
     logger.info('finished defragmentation', { size: this.state.size, 'size-before': before });

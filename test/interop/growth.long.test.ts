@@ -64,6 +64,7 @@ judged.serial(
       await t.throwsAsync(call(), refused);
     await t.notThrowsAsync(learner.range({ key: Buffer.from('k0'), serializable: true }));
     t.true((await learner.status(cluster.server('m3').clientUrl)).learner);
+    await t.notThrowsAsync(cluster.etcdctl('defrag', '--cluster'));
     await cluster.promote('m3');
     for (const name of ['m4', 'm5']) await cluster.add(name);
 

@@ -18,7 +18,7 @@ import type { SlowRequestLog } from '../services/slow-requests.js';
 // The three kinds of gRPC methods that etcd uses. Each decodes the request, calls the handler and encodes the response.
 
 interface KindOptions {
-  readonly runner: Pick<RequestRunner, 'checkLeader' | 'checkLearner'>;
+  readonly runner: Pick<RequestRunner, 'checkLeader' | 'checkLearner' | 'suspectDamage'>;
   /** --max-request-bytes */
   readonly requestBytesMax: number;
   readonly logger: Logger;
@@ -88,7 +88,7 @@ function single<Request extends object, Response>(
         if (sent !== undefined && tookMs > slow.leastMs)
           slow.note(method.path, call.remote, request, tookMs, [message.length, sent]);
       } catch (error) {
-        fail(call, error, logger);
+        fail(call, error, { runner, logger });
         counted.callEnded(call.code, performance.now() - began);
         audit?.note(call, request, error);
       }
@@ -120,7 +120,7 @@ export const serveBidirectional = <Request extends object, Response>(
         call.end();
         counted.callEnded(call.code, performance.now() - began);
       } catch (error) {
-        fail(call, error, logger);
+        fail(call, error, { runner, logger });
         counted.callEnded(call.code, performance.now() - began);
         noted?.failed(error);
       }
@@ -131,11 +131,13 @@ export const serveBidirectional = <Request extends object, Response>(
 const rangePath = '/etcdserverpb.KV/Range';
 const statusPath = '/etcdserverpb.Maintenance/Status';
 const snapshotPath = '/etcdserverpb.Maintenance/Snapshot';
+const defragmentPath = '/etcdserverpb.Maintenance/Defragment';
 
-/** Learners serve their status, serializable reads and snapshots. */
+/** Learners serve what needs no other member. */
 const servedByLearner = (path: string, request: unknown): boolean =>
   path === statusPath ||
   path === snapshotPath ||
+  path === defragmentPath ||
   (path === rangePath && (request as { serializable?: boolean }).serializable === true);
 
 type Framing<Response> = Pick<ServerMethod<never, Response>, 'responseFrame'>;
@@ -203,12 +205,13 @@ function decoded<Request, Response>(
 }
 
 /** Sends the error to the client, unless the call has ended. */
-function fail(call: ServerCall, error: unknown, logger: Logger): void {
+function fail(call: ServerCall, error: unknown, { runner, logger }: Pick<KindOptions, 'runner' | 'logger'>): void {
   // The error is then most likely a result of the call's end.
   if (call.over) return;
   const status = toGrpcStatus(error);
   if (status.code === grpcCodes.INTERNAL) {
     logger.error('a request failed', { path: call.path, 'remote-addr': call.remote, error });
+    runner.suspectDamage();
   }
   call.end(status);
 }

@@ -51,6 +51,11 @@ export class RequestRunner {
     throw new ClusterError('not-supported-for-learner', 'this member is a learner');
   }
 
+  /** Call after an internal error: the request may have read a damaged page. */
+  suspectDamage(): void {
+    this.state.maintenance.suspectDamage();
+  }
+
   /** Undefined when auth is off or the request has no credentials. @throws ClusterError invalid-auth-token */
   async caller(context: CallContext): Promise<Caller | undefined> {
     if (!this.state.auth.enabled) return undefined;

@@ -131,6 +131,7 @@ export async function buildRig(
       clock,
       logger: { ...silentLogger, warn: (message) => void warnings.push(message) },
       metrics: new Metrics(),
+      suspectDamage() {},
       onSlowApply: () => {},
       awaited: (id) => proposals.has(id),
       awaitedBytes: () => proposals.bytes,

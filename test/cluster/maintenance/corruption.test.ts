@@ -62,6 +62,7 @@ function checkOf(self: TestMember, all: readonly TestMember[], silent: readonly 
     self: self.id,
     peers: () => all.filter((member) => member !== self).map(({ id }) => id),
     hashKeys: (at) => self.maintenance.hashKeys(at),
+    verify: async (id) => all.find((member) => member.id === id)?.maintenance.verifyNow(),
     ask: async (to, request) => {
       const peer = all.find(({ id }) => id === to);
       if (peer === undefined || silent.includes(peer)) throw new Error('not reached');

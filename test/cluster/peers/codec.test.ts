@@ -1,9 +1,9 @@
 import test from 'ava';
-import { quorate } from '../../../cluster/wire/generated/messages.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.js';
 import type { Message } from '../../../cluster/raft/types.js';
+import { quorate } from '../../../cluster/wire/generated/messages.js';
 import { fc } from '../../support/fast-check.js';
 
 const from = memberId(0xfedc_ba98_7654_3210n);
@@ -99,7 +99,12 @@ test('invalid batches and unknown message kinds are refused', (t) => {
 });
 
 test('a version that would ignore the fence of a proposal finds no commands in it', (t) => {
-  const proposals = [0, 7].map((fence): Message => ({ ...envelope, kind: 'propose', term: term(fence), data: [Buffer.from('x')] }));
+  const proposals = [0, 7].map(
+    (fence): Message => ({ ...envelope, kind: 'propose', term: term(fence), data: [Buffer.from('x')] }),
+  );
   const { messages } = quorate.PeerBatch.decode(encodeBatch(proposals));
-  t.deepEqual(messages.map(({ data }) => data?.length), [1, 0]);
+  t.deepEqual(
+    messages.map(({ data }) => data?.length),
+    [1, 0],
+  );
 });

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { FileSource } from '../../../cluster/byte-source.js';
-import { sendSnapshot } from '../../../cluster/driver/snapshot-sending.js';
+import { SnapshotSender } from '../../../cluster/driver/snapshot-sending.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { snapshotMetadataToProto } from '../../../cluster/peers/codec.js';
@@ -199,18 +199,17 @@ test('a long transfer logs its phase and progress until it ends', async (t) => {
   const lines: unknown[] = [];
   const to = two.peer.id;
   two.network.onSnapshot(pass);
-  await sendSnapshot(
-    {
-      network: one.network,
-      clock: new SimulatedClock(schedule, 0),
-      logger: { ...silentLogger, info: (message, fields) => void lines.push(fields?.phase ? fields : message) },
-      snapshots: {
-        send: (_, network, onProgress) =>
-          pass().then(() => network.sendSnapshot(to, mark, sourceOf(t, file), onProgress)),
-      },
+  await new SnapshotSender({
+    report() {},
+    suspectDamage: () => t.fail(),
+    network: one.network,
+    clock: new SimulatedClock(schedule, 0),
+    logger: { ...silentLogger, info: (message, fields) => void lines.push(fields?.phase ? fields : message) },
+    snapshots: {
+      send: (_, network, onProgress) =>
+        pass().then(() => network.sendSnapshot(to, mark, sourceOf(t, file), onProgress)),
     },
-    to,
-  );
+  }).send(to);
   await pass();
   t.deepEqual(lines, [
     'sending a snapshot',

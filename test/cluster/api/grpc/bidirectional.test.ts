@@ -44,7 +44,7 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
     for await (const response of handler(requests, context)) await replies.send(response);
   };
   const served = serveBidirectional(method, telling, {
-    runner: { checkLeader: () => {}, checkLearner: () => {} },
+    runner: { checkLeader: () => {}, checkLearner: () => {}, suspectDamage: () => {} },
     requestBytesMax: bytesMax,
     logger,
     metrics: new Metrics(),
