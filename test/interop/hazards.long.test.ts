@@ -2,13 +2,14 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import type { EtcdClient } from '#cluster';
 import { seededRandom } from '../support/seeded-random.js';
 import { sized, testSeed } from '../support/size.js';
 import { checkCopies } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';
 
-// Real processes under load, with what can happen to machines in an order that a seed decides.
+// Real processes under load, with what can happen to machines at members and moments that a seed decides.
 
 const rounds = sized(1, 10);
 
@@ -41,22 +42,54 @@ const hazards: Readonly<Record<string, (t: ExecutionContext, cluster: LocalClust
     },
   };
 
+const megabyte = 1_000_000;
+
+/** More than a window between members. Three such bursts make snapshots come from the data file itself. */
+async function putLargeValues(
+  cluster: LocalCluster,
+  member: string,
+  acknowledged: Set<string>,
+  batch: string,
+): Promise<void> {
+  const keys = Array.from({ length: 12 }, (_, n) => `/large/${batch}/${n}`);
+  const put = async (client: EtcdClient, key: string): Promise<void> => {
+    await client.put(key, Buffer.alloc(megabyte, key));
+    acknowledged.add(key);
+  };
+  await cluster.as('root', (client) => Promise.allSettled(keys.map((key) => put(client, key))), [member]);
+}
+
+async function checkLargeValues(t: ExecutionContext, client: EtcdClient, keys: ReadonlySet<string>): Promise<void> {
+  for (const key of keys) {
+    const found = await client.get(key);
+    t.true(found?.version === 1 && Buffer.alloc(megabyte, key).equals(found.value), key);
+  }
+}
+
 async function round(t: ExecutionContext, seed: number): Promise<void> {
   const random = seededRandom(seed);
   const anyOf = <One>(all: readonly One[]): One => all[Math.floor(random() * all.length)] as One;
   const cluster = await LocalCluster.start('included', 3);
   const writers = new Writers(cluster, '/app/', 6);
+  const large = new Set<string>();
   try {
+    for (const member of cluster.members) await putLargeValues(cluster, member, large, member);
+    t.is(large.size, 36);
     await writers.progress(50);
-    for (let step = 0; step < 5; step += 1) {
-      const [name, strike] = anyOf(Object.entries(hazards));
+    const all = Object.entries(hazards);
+    for (const [step, [name, strike]] of [anyOf(all), ...all, anyOf(all)].entries()) {
       const member = anyOf(cluster.members);
       t.log(`round ${seed}: ${member} ${name}`);
+      const burst = putLargeValues(cluster, anyOf(cluster.members), large, String(step));
+      await delay(200 * random());
       await strike(t, cluster, member);
+      await burst;
       await writers.progress(50);
     }
     await writers.stop();
     await checkCopies(t, cluster, '/app/', writers.acknowledged);
+    for (const member of cluster.members)
+      await cluster.as('root', (client) => checkLargeValues(t, client, large), [member]);
   } finally {
     await writers.stop();
     await cluster.stop();

@@ -7,6 +7,7 @@ import { type DataDir, dataDir } from '../../cluster/member/data/folder.js';
 import { Replica } from '../../cluster/member/replica.js';
 import type { ClusterId, MemberId } from '../../cluster/numbers.js';
 import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
+import type { Entry } from '../../cluster/raft/types.js';
 import { SimulatedClock } from './clock.js';
 import { SimulatedDisk, type Tearing } from './disk.js';
 import type { SimulatedNetwork } from './network.js';
@@ -35,6 +36,8 @@ export interface HostOptions {
   readonly limits?: { readonly windowBytes?: number; readonly logBytesMax?: number };
   /** Its data has no id: once lost, that is not noticed. */
   readonly isForgetful?: boolean;
+  /** Called for each entry, also when it is applied again after a restart. */
+  readonly onApply?: (entry: Entry) => void;
   /** What happens, in words. */
   readonly note: (line: string) => void;
   readonly onFailure: (error: Error) => void;
@@ -263,17 +266,18 @@ export class SimulatedHost {
       throw new Error(`${self.name} was durable up to ${this.#durableBefore} and comes back at ${appliedIndex}`);
     this.#appliedBefore = appliedIndex;
     disk.slowDown();
-    this.#chargeForApplying(replica, clock);
+    this.#observeApplying(replica, clock);
     replica.start();
     this.#life = { clock, disk, replica };
     this.#isStarting = false;
     options.note(`starts at ${appliedIndex}`);
   }
 
-  #chargeForApplying({ state }: Replica, clock: SimulatedClock): void {
+  #observeApplying({ state }: Replica, clock: SimulatedClock): void {
     const apply = state.apply.bind(state);
     state.apply = (entry) => {
       apply(entry);
+      this.options.onApply?.(entry);
       if (this.applyMs > 0) clock.block(this.applyMs);
     };
   }

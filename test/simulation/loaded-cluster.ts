@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import type { Replica } from '../../cluster/member/replica.js';
 import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
 import { codeOf } from '../cluster/driver/rig.js';
-import { put } from '../cluster/store/operations.js';
+import { get, put } from '../cluster/store/operations.js';
 import { temporaryFolder } from '../support/folders.js';
 import { seededRandom } from '../support/seeded-random.js';
 import { type HostOptions, SimulatedHost } from './host.js';
@@ -26,6 +26,7 @@ export class LoadedCluster {
   /** The error codes of the puts that have failed. */
   readonly failures: string[] = [];
   acknowledged = 0;
+  pending = 0;
   #isWriting = true;
 
   private constructor(t: ExecutionContext, options: Partial<HostOptions>) {
@@ -76,8 +77,24 @@ export class LoadedCluster {
     return this.hosts[0] as SimulatedHost;
   }
 
+  get otherFollower(): SimulatedHost {
+    return this.hosts[2] as SimulatedHost;
+  }
+
   get follower(): SimulatedHost {
     return this.hosts[1] as SimulatedHost;
+  }
+
+  /** How often the key of all puts was written, according to this member. */
+  putsAppliedAt(host: SimulatedHost): number {
+    return replicaOf(host).state.keys.range(get('k')).kvs[0]?.version ?? 0;
+  }
+
+  /** Resolves as soon as the old leader knows its successor, which is when a stopping member exits. */
+  async handOver(from: SimulatedHost, to: SimulatedHost): Promise<void> {
+    const { id } = to.options.self;
+    replicaOf(from).transferLeadership(id);
+    assert(await this.reaches(() => replicaOf(from).leadership.leader === id), 'the successor leads');
   }
 
   /** Since the first one. */
@@ -103,9 +120,8 @@ export class LoadedCluster {
 
   /** Sends puts at once, and waits until all have ended. */
   async burst(host: SimulatedHost, count: number, valueBytes: number): Promise<void> {
-    const value = Buffer.alloc(valueBytes);
     let ended = 0;
-    for (let n = 0; n < count; n++) void this.#put(host, value).then(() => ended++);
+    for (let n = 0; n < count; n++) void this.put(host, valueBytes).then(() => ended++);
     assert(await this.reaches(() => ended === count), 'every put ends');
   }
 
@@ -113,7 +129,7 @@ export class LoadedCluster {
   keepWriting(host: SimulatedHost, intervalMs: number, valueBytes = 1): void {
     this.schedule.at(clientOwner, intervalMs, () => {
       if (!this.#isWriting || host.replica === undefined) return;
-      void this.#put(host, Buffer.alloc(valueBytes));
+      void this.put(host, valueBytes);
       this.keepWriting(host, intervalMs, valueBytes);
     });
   }
@@ -122,8 +138,10 @@ export class LoadedCluster {
     this.#isWriting = false;
   }
 
-  async #put(host: SimulatedHost, value: Buffer): Promise<void> {
-    const code = await codeOf(replicaOf(host).consensus.propose(put('k', value), undefined));
+  async put(host: SimulatedHost, valueBytes = 1): Promise<void> {
+    this.pending += 1;
+    const code = await codeOf(replicaOf(host).consensus.propose(put('k', Buffer.alloc(valueBytes)), undefined));
+    this.pending -= 1;
     if (code === 'resolved') this.acknowledged += 1;
     else this.failures.push(code);
   }

@@ -67,6 +67,10 @@ export class SimulatedNetwork {
   bytesSent = 0;
   /** By the queues of connections that work. */
   messagesDropped = 0;
+  /** Takes the messages out of the network for which it returns true. It may deliver them later. */
+  intercept: (message: Message, deliver: () => void) => boolean = () => false;
+  /** May change a snapshot on its way. */
+  alterSnapshot: (bytes: Buffer) => void = () => {};
   readonly #schedule: Schedule;
   readonly #connected = new Map<MemberId, Life>();
   readonly #cut = new Set<string>();
@@ -198,6 +202,7 @@ export class SimulatedNetwork {
   #send(from: Place, message: Message): void {
     this.messagesSent += 1;
     if ('term' in message) this.lastTermSent.set(from.id, message.term);
+    if (this.intercept(message, () => this.#deliver(from, message))) return;
     const { lost, repeated } = this.hazards;
     if (from.random() < lost) {
       this.#sayUnreachable(from, message.to);
@@ -304,7 +309,9 @@ export class SimulatedNetwork {
     this.snapshotsSent += 1;
     const arrived = join(snapshotFolder, `arrived-${this.#files}.db`);
     mkdirSync(snapshotFolder, { recursive: true });
-    writeFileSync(arrived, source.read(0, source.size));
+    const bytes = source.read(0, source.size);
+    this.alterSnapshot(bytes);
+    writeFileSync(arrived, bytes);
     const kept = target.receiver.snapshot(from.id, mark, arrived);
     this.#schedule.track(kept);
     await kept;

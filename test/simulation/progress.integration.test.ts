@@ -30,6 +30,72 @@ test.serial('a burst of large puts through a follower is served', async (t) => {
   t.deepEqual(cluster.failures, []);
 });
 
+test.serial('a burst beyond the limit for uncommitted writes waits at the leader', async (t) => {
+  const cluster = await LoadedCluster.start(t);
+  await cluster.burst(cluster.leader, 75, megabyte);
+  t.deepEqual(cluster.failures, []);
+});
+
+test.serial('requests wait at a follower that is thousands of entries behind', async (t) => {
+  const cluster = await LoadedCluster.start(t);
+  const { consensus, state } = replicaOf(cluster.follower);
+  cluster.network.cut(cluster.leader.options.self.id, cluster.follower.options.self.id);
+  await cluster.burst(cluster.leader, 7000, 1);
+  await cluster.pass(100);
+  cluster.network.heal();
+  t.true(await cluster.reaches(() => consensus.status().commitIndex - state.appliedIndex > 5000));
+  const seen = consensus.linearize().then(() => cluster.putsAppliedAt(cluster.follower));
+  const outcome = codeOf(seen);
+  await cluster.burst(cluster.follower, 1, 1);
+  t.is(await outcome, 'resolved');
+  t.true((await seen) >= 7000);
+  t.deepEqual(cluster.failures, []);
+});
+
+test.serial('a put that is lost with its connection delays no other', async (t) => {
+  const cluster = await LoadedCluster.start(t, { limits: { windowBytes: megabyte } });
+  const { leader, follower, network } = cluster;
+  void cluster.put(follower, 1.4 * megabyte);
+  await cluster.pass(5);
+  network.cut(follower.options.self.id, leader.options.self.id);
+  await cluster.pass(30);
+  // This one waits for the connection.
+  void cluster.put(follower);
+  await cluster.pass(30);
+  network.heal();
+  void cluster.put(follower);
+  await cluster.pass(50);
+  t.like(cluster, { acknowledged: 2, pending: 1 });
+  t.true(await cluster.reaches(() => cluster.pending === 0));
+  t.deepEqual(cluster.failures, ['timeout-connection-lost']);
+});
+
+test.serial(
+  'snapshots that arrive damaged are sent less and less often, and do not stop their healthy sender',
+  async (t) => {
+    let attempts = 0;
+    const note = (line: string): void => {
+      if (line.startsWith('sending a snapshot')) attempts += 1;
+    };
+    const cluster = await LoadedCluster.start(t, { snapshotEntries: 5, catchUpEntries: 5, note });
+    const { leader, follower, network } = cluster;
+    follower.crash('kill');
+    await cluster.burst(leader, 50, 1);
+    await cluster.pass(200);
+    network.alterSnapshot = (bytes) => bytes.fill(0, 8192);
+    follower.start();
+    await cluster.pass(8000);
+    t.is(attempts, 6);
+    network.alterSnapshot = () => {};
+    follower.stop();
+    await cluster.pass(20);
+    follower.start();
+    await cluster.pass(200);
+    t.is(cluster.putsAppliedAt(follower), 50, 'a restart ends the pause');
+    t.is(cluster.elections, 0);
+  },
+);
+
 test.serial('many quick entries cause no election', async (t) => {
   const cluster = await LoadedCluster.start(t);
   cluster.leader.applyMs = 5;

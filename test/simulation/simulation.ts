@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { decodeCommand } from '../../cluster/apply/command.js';
 import type { Replica } from '../../cluster/member/replica.js';
 import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
 import { type MemberId, noMember } from '../../cluster/numbers.js';
 import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
+import type { Entry } from '../../cluster/raft/types.js';
 import { seededRandom } from '../support/seeded-random.js';
 import { Changer } from './changer.js';
 import { faultsOf } from './checks.js';
@@ -46,6 +48,7 @@ export class Simulation {
   readonly #changer: Changer | undefined;
   readonly #commitAtElection = new WeakMap<Replica['leadership'], number>();
   readonly #leaders = new Map<number, MemberId>();
+  readonly #indexOfProposal = new Map<string, number>();
   readonly #clients: readonly Client[];
   readonly #hazards: Hazards;
   readonly #folder: string;
@@ -92,6 +95,7 @@ export class Simulation {
         ...trim,
         ...(congested && { limits: { windowBytes: 64 << below(5), logBytesMax: 1024 << below(3) } }),
         isForgetful: forgetful,
+        onApply: (entry) => this.#checkAppliedOnce(entry),
         note: (line) => this.#note(owner, line),
         onFailure: (error) => this.#fault(`${self.name} failed: ${error.stack}`),
       });
@@ -268,6 +272,15 @@ export class Simulation {
   /** Whoever asked for a member to be added and never heard what became of it starts it when the list has it. */
   #startMissing(): void {
     for (const host of this.#memberHosts) if (!host.isUp) host.start();
+  }
+
+  #checkAppliedOnce({ kind, data, index }: Entry): void {
+    if (kind !== 'command') return;
+    const { proposer, sequence } = decodeCommand(data, index).proposal;
+    const id = `${proposer}/${sequence}`;
+    const first = this.#indexOfProposal.get(id) ?? index;
+    this.#indexOfProposal.set(id, first);
+    if (first !== index) this.#fault(`proposal ${id} is applied as entries ${first} and ${index}`);
   }
 
   #checkLeaders(): void {
