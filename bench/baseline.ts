@@ -2,6 +2,7 @@
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
+import type { Throughput } from './alternating-load.js';
 import { ask, converse, requestOf } from './client.js';
 import { type Cluster, runLoad } from './clusters.js';
 import { median, shown, table } from './figures.js';
@@ -41,9 +42,20 @@ const watchOnFollower = (cluster: Cluster): Promise<Round> =>
 
 export type Builds = readonly [own: Cluster, baseline: Cluster];
 
-async function ratesOf(builds: Builds, load: Load, seconds: number): Promise<number[]> {
-  const clusters = await Promise.all(builds.map((cluster) => accessFor(cluster, load)));
+async function slicesOf(builds: Builds, load: Load, seconds: number): Promise<Throughput[][]> {
+  const clusters = await Promise.all(
+    builds.map(async (cluster) => ({ access: await accessFor(cluster, load), pids: cluster.pids })),
+  );
   return runLoad({ kind: 'alternating', ...load, clusters, seconds });
+}
+
+const mean = (samples: readonly number[]): number => samples.reduce((sum, sample) => sum + sample, 0) / samples.length;
+
+/** The means, their ratio, and its standard error, which is estimated from the differences of neighbouring slices. */
+function compare([own = [], baseline = []]: readonly (readonly number[])[]): number[] {
+  const ratio = mean(own) / mean(baseline);
+  const squares = own.map((sample, n) => (sample - ratio * (baseline[n] as number)) ** 2);
+  return [mean(own), mean(baseline), ratio, Math.sqrt(mean(squares) / (own.length - 1)) / mean(baseline)];
 }
 
 export async function measureBaseline(
@@ -52,15 +64,21 @@ export async function measureBaseline(
   seconds: number,
 ): Promise<Section> {
   const rows: (string | number)[][] = [];
-  const addRow = (name: string, [own = Number.NaN, baseline = Number.NaN]: readonly (number | undefined)[]): void => {
-    say(`${name}: ${shown(own)}, baseline ${shown(baseline)}`);
-    rows.push([name, own, baseline, own / baseline]);
+  const addRow = (name: string, figures: readonly number[]): void => {
+    say(`${name}: ${figures.map((figure) => shown(figure)).join(', ')}`);
+    rows.push([name, ...figures]);
   };
   // V8 compiles a member's code while it serves its first requests.
-  await ratesOf(builds, { work: 'put', clients: 6, connections: 3 }, seconds);
-  for (const [name, load] of Object.entries({ ...loads, ...largePutLoads }).filter(([name]) => isChosen(name)))
-    addRow(`${name}: requests/s`, await ratesOf(builds, load, seconds));
-  const [own, baseline] = builds;
-  addRow('put to event on a follower: ms', [(await watchOnFollower(own)).ms, (await watchOnFollower(baseline)).ms]);
-  return { table: table(['', 'this build', 'baseline', 'ratio'], rows), data: rows };
+  await slicesOf(builds, { work: 'put', clients: 6, connections: 3 }, seconds);
+  for (const [name, load] of Object.entries({ ...loads, ...largePutLoads }).filter(([name]) => isChosen(name))) {
+    const sides = await slicesOf(builds, load, seconds);
+    const samples = (figure: keyof Throughput): number[][] =>
+      sides.map((slices) => slices.map((slice) => slice[figure]));
+    addRow(`${name}: requests/s`, compare(samples('requestsPerSecond')));
+    addRow(`${name}: CPU ms/request`, compare(samples('cpuMsPerRequest')));
+  }
+  const { ms: own = Number.NaN } = await watchOnFollower(builds[0]);
+  const { ms: baseline = Number.NaN } = await watchOnFollower(builds[1]);
+  addRow('put to event on a follower: ms', [own, baseline, own / baseline, Number.NaN]);
+  return { table: table(['', 'this build', 'baseline', 'ratio', 'standard error'], rows), data: rows };
 }

@@ -16,6 +16,7 @@ import { begin, type Cluster, down, engines, project } from './clusters.js';
 import { measureDeletes } from './deletes.js';
 import { measureDisks } from './disks.js';
 import { measureFailover } from './failover.js';
+import { measureHandover } from './handover.js';
 import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
 import { measureJoining } from './joining.js';
@@ -148,6 +149,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     () => measureSustained(beginFresh, isChosen, 60 * sustainedMinutes),
   ],
   failover: [`Medians of ${rounds} rounds`, async () => measureFailover(await beginFresh(), rounds)],
+  handover: [`Totals of ${rounds} rounds`, async () => measureHandover(await beginFresh(), rounds)],
   reconnecting: [`Medians of ${rounds} rounds`, () => measureReconnecting(beginWithKeyType, rounds)],
   neighbours: [
     `One round of ${seconds} s each`,
