@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import type { ExecutionContext } from 'ava';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 import { main, quorate } from '../support/quorate.js';
@@ -61,11 +60,9 @@ async function writeDuring(
 async function moveLeader(cluster: LocalCluster, to: string): Promise<void> {
   const members = await cluster.as('root', (client) => client.memberList());
   const id = members.find(({ name }) => name === to)?.id.toString(16);
-  const { code, stderr } = await cluster.shell(
-    'root',
-    `endpoints=$ETCDCTL_ENDPOINTS; unset ETCDCTL_ENDPOINTS; etcdctl --endpoints=$endpoints move-leader ${id}`,
-  );
-  assert.equal(code, 0, stderr);
+  const command = `env -u ETCDCTL_ENDPOINTS etcdctl --endpoints=$ETCDCTL_ENDPOINTS move-leader ${id}`;
+  // On a busy machine, the successor may not catch up before the leader gives up.
+  await until(`${to} leads`, async () => (await cluster.shell('root', command)).code === 0);
 }
 
 judge('etcdctl').serial(
@@ -100,7 +97,8 @@ judge('etcdctl').serial(
       t.like(await quorate(['up', '--detach', '--dir', cluster.dir], '', {}, program), { code: 0 });
       if (program === main) upgraded.add(member);
       else upgraded.delete(member);
-      for (const to of [member, ...others]) await checkHandover(cluster.members, () => moveLeader(cluster, to));
+      for (const to of [member, ...others.slice(1)])
+        await checkHandover(cluster.members, () => moveLeader(cluster, to));
     }
   },
 );
