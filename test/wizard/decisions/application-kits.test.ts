@@ -73,3 +73,9 @@ test.serial("an application's settings follow the plan and the password, which i
     ['traefik-etcd.yml'],
   );
 });
+
+test.serial('adding Prometheus as a user points to quorate monitoring', async (t) => {
+  const dir = copyDir(t);
+  for (const words of [['prometheus'], ['metrics', '--for', 'prometheus']])
+    t.regex((await runHere(['user', 'add', ...words, '--dir', dir])).stderr, /quorate monitoring FOLDER/);
+});

@@ -1,6 +1,7 @@
 // Turns what was asked for a user into their entry in the plan. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { NextStep } from '../../errors/hints.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { type ApplicationName, applicationNames, applications, isGatewayUser } from '../../plan/applications.js';
@@ -28,14 +29,20 @@ export interface UserRequest {
   readonly longLived?: boolean;
 }
 
+/** For an administrator who tries to add Prometheus as a user. */
+export const monitoringSteps = (name: string): readonly NextStep[] =>
+  /prometheus/i.test(name)
+    ? [{ text: "for Prometheus's certificate and settings", command: ['monitoring', 'FOLDER'] }]
+    : [];
+
 /** `app` stands for the user's own application, as in `quorate init`. @throws WizardError `usage` */
 export function parseApplication(given: string | undefined): ApplicationName | undefined {
   const application = applicationNames.find((name) => name === given);
   if (application !== undefined || given === undefined || given === 'app') return application;
-  throw usageError(
-    `${quoteValue(given)} is not one of ${applicationNames.join(', ')}`,
-    'other gRPC clients use an ordinary kit; for an end date, use --until',
-  );
+  throw usageError(`${quoteValue(given)} is not one of ${applicationNames.join(', ')}`, [
+    ...monitoringSteps(given),
+    { text: 'other gRPC clients use an ordinary kit; for an end date, use --until' },
+  ]);
 }
 
 /** An existing user keeps their roles, and only gets the application's files. */
