@@ -63,6 +63,7 @@ export const clusterRows: readonly Row[] = [
   { line: 'init', applies: ['roles', 'members'], bad: '--set typo=1' },
   { line: 'apply', applies: ['files'] },
   { line: 'apply --live', applies: ['roles', 'members'] },
+  { line: 'apply --set pki.certDays=400', bad: '--set pki.certDays=soon', applies: ['roles', 'members'] },
   { line: 'up --detach', applies: ['roles', 'members'] },
   { line: 'down' },
   { line: 'bootstrap', applies: ['roles'] },

@@ -7,6 +7,7 @@ import { parse, stringify } from 'yaml';
 import { onServersWith } from '../servers/servers.js';
 import { temporaryFolder } from '../support/folders.js';
 import { copyOut } from '../support/kit-copies.js';
+import { createLink } from '../support/network-link.js';
 import { freePort } from '../support/ports.js';
 import { execute, startProgram } from '../support/programs.js';
 import { judge } from '../support/required-tools.js';
@@ -24,25 +25,6 @@ async function withKit(t: ExecutionContext, kind: StoreKind, user: string, grant
     if (kind === 'included') t.regex(await run(`access denied --user ${user} --json`), /"requests": ?\[\]/);
   };
   return { run, folder: temporaryFolder(t), kit: installKit(t, dir, user), nothingDenied };
-}
-
-let links = 0;
-
-/** A link to another network namespace, in which `wrapper` runs the command after it. */
-async function createLink(t: ExecutionContext) {
-  links += 1;
-  const [near, far, device] = [`198.19.${links}.1`, `198.19.${links}.2`, `kit${links}`];
-  const ip = (line: string) => execute('ip', line.split(' '));
-  await ip(`link add ${device} up type veth peer name ${device}-far`);
-  t.teardown(() => shell(`ip link delete ${device}`).then(() => {}));
-  await ip(`address add ${near}/30 dev ${device}`);
-  const script = `
-    nsenter --net=/proc/${process.pid}/ns/net ip link set ${device}-far netns $$
-    ip address add ${far}/30 dev ${device}-far
-    ip link set ${device}-far up
-    ip link set lo up
-    exec "$@"`;
-  return { near, far, wrapper: ['unshare', '--net', 'sh', '-ec', script, 'sh'] };
 }
 
 const prints = (line: string, expected: RegExp) =>

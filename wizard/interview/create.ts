@@ -25,7 +25,7 @@ import { openWorkspace } from '../workspace.js';
 /** @param answers what it differs from */
 export function planDiffers(dir: string, answers: string): WizardError {
   const path = join(dir, planFile);
-  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}`;
+  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}, which also takes --set and --listen`;
   return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
 }
 

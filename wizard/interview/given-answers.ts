@@ -2,6 +2,7 @@
 
 import { quoteShellIfNeeded } from '#templates';
 import type { Options } from '../cli/catalogue/options.js';
+import { splitListenOption } from '../cli/listen-option.js';
 import type { Answers } from '../cli/prompts/question.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
@@ -11,8 +12,9 @@ import { editedValue, parseAssignment, splitAssignments } from '../plan/field-ed
 import { type ParsedPlan, parsePlan } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
+import { firstMistake } from '../plan/typed-edits.js';
 import { runModes } from '../plan/values.js';
-import { applyAnswerEdits, firstMistake } from './questions/answer-edits.js';
+import { applyAnswerEdits } from './questions/answer-edits.js';
 
 type Given = Options<'init'>;
 
@@ -70,10 +72,10 @@ function placementAnswers(given: Given): Answers {
 
 /** `--listen` may end in the port. */
 function addressAnswers({ listen, port }: Given): Answers {
-  const [, bracketed, plain, ownPort] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(listen ?? '') ?? [];
+  const { address, port: ownPort } = splitListenOption(listen ?? '');
   if (port !== undefined && ownPort !== undefined && port !== ownPort)
     throw usageError('--listen and --port name different ports', 'omit one of them');
-  return definedAnswers({ listen: bracketed ?? plain ?? listen, port: port ?? ownPort });
+  return definedAnswers({ listen: listen && address, port: port ?? ownPort });
 }
 
 /** @throws WizardError `usage` */

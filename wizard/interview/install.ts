@@ -6,7 +6,6 @@ import { releaseWords } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { suggestUpkeep } from '../cli/commands/next-lines.js';
 import { confirm } from '../cli/prompts/ask.js';
-import { runsLocally } from '../cli/prompts/offers.js';
 import { withRootClient } from '../client/client.js';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
@@ -16,7 +15,6 @@ import { startPortal } from '../operations/portal/start.js';
 import { firstExpiryDay, scheduleRenewal } from '../operations/timer/renewal.js';
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../operations/timer/timer.js';
 import type { ReleaseOptions } from '../packaging/release.js';
-import { isLoopback } from '../plan/address.js';
 import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -32,10 +30,8 @@ export function printInstallInstructions(context: Context, plan: Plan, release: 
   terminal.snippet(lines.map((line) => terminal.typed(line)));
 }
 
-function suggestInvitation({ terminal }: Context, plan: Plan): void {
-  const isPrivate = runsLocally(plan) && plan.members.every(({ host }) => isLoopback(host));
-  const who = isPrivate ? 'a user of this machine (for others, set it up with --listen)' : 'a colleague';
-  terminal.next(`invite ${who}`, command('invite NAME'));
+function suggestInvitation({ terminal }: Context): void {
+  terminal.next('invite a colleague', command('invite NAME'));
 }
 
 /** @param portal to start with the members */
@@ -45,7 +41,7 @@ export async function startOnThisMachine(context: Context, plan: Plan, portal?: 
   const started = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
   await printConnectionSettings(context, plan);
-  suggestInvitation(context, plan);
+  suggestInvitation(context);
   await suggestUpkeep(context, plan, started);
   context.terminal.next('stop it', command('down'));
 }
@@ -94,7 +90,7 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
       `(umask 077; tar -czf ~/${archive} -C ${parent} ${folder})`,
     );
   }
-  suggestInvitation(context, plan);
+  suggestInvitation(context);
 }
 
 /** @param options of `quorate deploy` @param asks whether to offer another attempt after a failure */

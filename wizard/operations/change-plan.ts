@@ -10,7 +10,7 @@ import { openWorkspace, viewPlan, type Workspace } from '../workspace.js';
 import { findRefusedEdits, throwRefusals } from './edits/refusals.js';
 import { applyPlanFiles, type FileOptions } from './plan-files.js';
 
-export interface PlanChange extends Pick<FileOptions, 'scope' | 'passwords' | 'keepSurplus'> {
+export interface PlanChange extends FileOptions {
   readonly edit: PlanEdit;
   readonly explain?: Explain;
   /** Runs after the checks, for what has to precede the plan, such as a revocation. It may still refuse. */

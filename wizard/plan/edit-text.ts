@@ -147,6 +147,33 @@ export const withLogin = (text: string, name: string, login: Pick<User, 'passwor
 export const withUserFields = (text: string, name: string, fields: Readonly<Record<string, unknown>>): string =>
   withFields(text, ['access', 'users'], name, fields);
 
+type Difference = readonly [path: readonly string[], value: unknown];
+
+/** The innermost fields that differ. A list whose length changes counts as one field. */
+function differences(before: unknown, after: unknown, path: readonly string[] = []): readonly Difference[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  const shapeOf = (value: object): number | 'map' => (Array.isArray(value) ? value.length : 'map');
+  if (!(before instanceof Object && after instanceof Object) || shapeOf(before) !== shapeOf(after))
+    return [[path, after]];
+  const [old, wanted] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+  return [...new Set([...old.keys(), ...wanted.keys()])].flatMap((field) =>
+    differences(old.get(field), wanted.get(field), [...path, field]),
+  );
+}
+
+/** Changes only the fields in which the text differs from this value. @throws WizardError `answer-refused` */
+export function withValue(text: string, wanted: unknown): string {
+  const changes = differences(readYamlValue(text), wanted);
+  const byReprint = (next: string | undefined, [path, value]: Difference): string | undefined =>
+    next && reprinted(next, path.slice(0, -1), [[path.at(-1) ?? '', value]]);
+  const inPlace = (next: string | undefined, [path, value]: Difference): string | undefined => {
+    if (next === undefined || value === undefined) return undefined;
+    return (Array.isArray(value) && withItems(next, path, value)) || withField(next, path, value);
+  };
+  const ways = [inPlace, byReprint].map((way) => () => changes.reduce(way, text));
+  return firstRight(ways, wanted, `can't set ${changes.map(([path]) => path.join('.')).join(', ')} in the plan`);
+}
+
 /** Sets fields of an entry. Undefined deletes one. */
 function withFields(text: string, list: Path, name: string, fields: Readonly<Record<string, unknown>>): string {
   const before = readYamlValue(text);

@@ -2,7 +2,7 @@
 
 import { hostOfUrl, httpsUrl, isIpAddress, isLoopback, isUnspecified } from './address.js';
 import type { Member, Settings } from './plan.js';
-import { listenAddress, metricsPort } from './plan.js';
+import { listenAddress, metricsPort, peerHostOf } from './plan.js';
 
 /** In `settings`, these add to the member's own listeners. */
 export const listenerFlags = ['listen-client-urls', 'listen-metrics-urls'] as const;
@@ -35,11 +35,15 @@ function occupies(url: string, other: string): boolean {
 export const covers = (url: string, other: string): boolean =>
   occupies(url, other) && parseListener(url)?.isSecure === parseListener(other)?.isSecure;
 
-/** With a host of its own, a member also listens on the loopback address, as kubeadm's etcd does. */
+/**
+ * With a host of its own, a member also listens on the loopback address, as kubeadm's etcd does. So does one whose peers
+ * have stayed there, for the kits from before `apply --listen`.
+ */
 export function ownListeners(member: Member, hasOwnHost: boolean): Record<ListenerFlag, readonly string[]> {
   const host = listenAddress(member);
-  const loopback =
-    hasOwnHost && !isUnspecified(host) && !isLoopback(host) ? [host.includes(':') ? '::1' : '127.0.0.1'] : [];
+  const ofFamily = host.includes(':') ? '::1' : '127.0.0.1';
+  const wanted = hasOwnHost ? [ofFamily] : [peerHostOf(member)].filter(isLoopback);
+  const loopback = isUnspecified(host) || isLoopback(host) ? [] : wanted;
   return {
     'listen-client-urls': [host, ...loopback].map((each) => httpsUrl(each, member.clientPort)),
     'listen-metrics-urls': hasOwnHost ? [`http://127.0.0.1:${metricsPort(member)}`] : [],

@@ -157,6 +157,23 @@ export const editOperations = {
     },
   },
 
+  'apply-set': {
+    weight: 1,
+    duringOutage: 'may-wait',
+    scope: ['version', 'settings'],
+    choices: (model) => when(hasCommands(model), combine(['200', '300'])),
+    next: unchanged,
+    async run(world, [count = '']) {
+      const args = [...applyLive(world), '--set', `max-txn-ops=${count}`];
+      await expectUnchanged(world, 'a refused apply --set', ['members', 'files'], () =>
+        world.operator.run([...args, '--set', 'cluster.name=renamed']),
+      );
+      await world.operator.complete(args);
+      await converge(world);
+      await expectLivePlan(world, 0);
+    },
+  },
+
   /** One edit that can't be applied keeps the valid ones from being applied too. */
   'refused-edit': {
     weight: 3,

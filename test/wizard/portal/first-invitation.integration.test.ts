@@ -22,7 +22,7 @@ judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
     await done(t, cluster, 'up', '--detach');
 
     const script = await cluster.run(['invite', 'bob', '--role', 'writer']);
-    t.regex(script.stderr, /^warning: links do not work yet.*quorate portal --detach/);
+    t.regex(script.stderr, /^warning: links do not work yet.*quorate portal --detach/m);
     t.regex(script.stdout, /^https:\S+\n$/);
     t.regex(await done(t, cluster, 'status'), /warning: the portal: it does not respond/);
     const doctor = await cluster.run(['doctor', '--json']);
@@ -55,6 +55,8 @@ judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
     answer(pane, '30d');
     await pane.shows(/\? Run it/);
     pane.press('Enter');
+    // The offer needs a network address.
+    if (/\? Restart it/.test(await pane.shows(/\? Restart it|this\s+machine\?/))) answer(pane, 'n');
     await pane.shows(/this\s+machine\?/);
     pane.press('Enter');
     const [, link = '', CODE] =

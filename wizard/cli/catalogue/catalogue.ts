@@ -47,6 +47,9 @@ const catalogue = {
   apply: defineCommand({
     summary: 'make the cluster match DIR/quorate.yaml: files, members, settings, users and roles',
     options: {
+      '--set <path=value...>': 'change a field of the plan, as with init; repeatable. Implies --live',
+      '--listen <address>':
+        'let other machines reach the members on this machine, and a portal, at this address. Implies --live',
       '--live': 'in scripts: change the running cluster too; exit code 2 if something is left to you',
       '-y, --yes':
         'do not ask, even for a CA passphrase. Without --live: write the files, deliver certificates, set passwords, and revoke and delete removed users, but leave changed roles and settings pending',
@@ -57,6 +60,7 @@ const catalogue = {
     examples: {
       'quorate apply': 'at a terminal: lists the changes, asks, and makes them; safe to repeat',
       'quorate apply --live --yes': 'the same without questions',
+      'quorate apply --set quota-backend-bytes=8G': 'edits the plan, and applies it',
     },
     changesDir: true,
   }),

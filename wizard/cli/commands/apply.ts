@@ -3,7 +3,7 @@ import { reportDifference } from '../../access/difference.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { alarmKinds } from '../../client/maintenance.js';
-import { kitFiles, kitsFolder } from '../../dir/layout.js';
+import { kitFiles, kitsFolder, planFile } from '../../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -26,44 +26,47 @@ import { parseReleaseOptions, releaseWords } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { chooseOne, confirmChange } from '../prompts/ask.js';
 import { reportError } from '../report.js';
+import { type ApplyTarget, editWords, readApplyTarget } from './apply-edits.js';
 import { printChanges, printChangeWarnings, reportMatch } from './changes.js';
 import { revocationPrompt } from './confirm.js';
 import { offerToCloseConnections } from './open-connections.js';
-import { readWorkspace } from './plan-file.js';
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
   const { terminal } = context;
-  const workspace = await readWorkspace(context, { allWarnings: true });
+  const target = await readApplyTarget(context, given);
+  const { workspace } = target;
+  const isLive = given.live === true || editWords(given).length > 0;
   const release = parseReleaseOptions(given);
   const namesRelease = Object.values(release).some(Boolean);
   if (namesRelease && workspace.runtime.driver.control !== 'ssh')
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
   const asks = terminal.interactive && given.yes !== true && given.json !== true;
-  if (given.live !== true && !asks) {
+  if (!isLive && !asks) {
     if (namesRelease) throw usageError('a release is only installed with --live', 'add --live');
     return writeFiles(context, given, workspace);
   }
 
   const planned = await planApply(workspace, release).catch((error: unknown) => {
     // Writing the files may be what repairs the cluster.
-    if (given.live === true || !isAboutCluster(error)) throw error;
+    if (isLive || !isAboutCluster(error)) throw error;
     reportError(terminal, error);
   });
   const choice = planned === undefined ? await offerFiles() : await review(context, given, workspace.plan, planned);
   if (choice === 'nothing') throw new WizardError('cancelled', 'cancelled: nothing was changed');
   if (planned === undefined || choice === 'files') return writeFiles(context, given, workspace);
-  return applyEverything(context, given, workspace, planned);
+  return applyEverything(context, given, target, planned);
 }
 
 async function applyEverything(
   context: Context,
   given: Options<'apply'>,
-  workspace: Workspace,
+  { workspace, edit }: ApplyTarget,
   planned: PlannedApply,
 ): Promise<ExitCode> {
   const { terminal, dir } = context;
   const compare = await watchAccess(workspace);
-  const left = await applyChanges(workspace, planned, parseReleaseOptions(given));
+  const left = await applyChanges(workspace, planned, parseReleaseOptions(given), edit);
+  if (edit !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
   const difference = await compare();
   reportDifference(terminal, difference);
   await offerToCloseConnections(context, given, workspace.plan);
@@ -116,11 +119,12 @@ async function review(
   if (given.yes === true || (!changes.some(isAutomatic) && unknown.length === 0)) return 'everything';
   if (!terminal.interactive)
     throw usageError('there is no terminal to ask on, so nothing was changed', [
-      { command: ['apply', '--live', '--yes', ...releaseWords(parseReleaseOptions(given))] },
+      { command: ['apply', '--live', '--yes', ...editWords(given), ...releaseWords(parseReleaseOptions(given))] },
     ]);
   // Enter alone does not lock a client out.
   const locksOut = changes.some(({ warning }) => warning !== undefined);
-  return chooseOne('Apply these changes?', locksOut ? choices.toReversed() : choices);
+  const offered = choices.filter(({ value }) => value !== 'files' || editWords(given).length === 0);
+  return chooseOne('Apply these changes?', locksOut ? offered.toReversed() : offered);
 }
 
 async function writeFiles(context: Context, given: Options<'apply'>, workspace: Workspace): Promise<ExitCode> {

@@ -40,7 +40,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
 
   // Without the option, the command would do more than was meant, or something else.
   ['apply --dry-run, apply --check', run('to see what apply would do', 'plan')],
-  ['apply …, apply -f, apply --file, apply --set, config, set', edit('make the change')],
+  ['apply …, apply -f, apply --file, config, set', edit('make the change')],
   ['init --from-snapshot, init --restore', run('once the new cluster runs', 'snapshot restore FILE')],
   ['user add --ttl, user add --days, user grant --ttl, user approve --days', say("--until 30d ends the user's access")],
   ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],

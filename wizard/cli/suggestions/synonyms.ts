@@ -99,7 +99,7 @@ export const options = bySynonym({
   '--answers': 'init -f, init --file',
   '--ca-cert': 'init --ca, init --cacert, init --ca-file',
   '--port': 'init --client-port, init --base-port',
-  '--listen': 'init --bind',
+  '--listen': 'init --bind, apply --bind',
   '--key-type': '--key-algorithm',
   '--etcd': '--etcd-version',
   '--set': '--setting, --etcd-arg, --etcd-flag',

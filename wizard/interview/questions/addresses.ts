@@ -1,30 +1,23 @@
 // What the answers of `--listen` and `--port` mean for the members and the portal.
 
+import { addressFor, defaultListenAddress, type LocalAddress, portalAt } from '../../cli/listen-option.js';
 import { type Answers, assumed, createTextQuestion, type Question, textAnswer } from '../../cli/prompts/question.js';
 import { validateNumberFlag } from '../../errors/usage.js';
-import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
+import { isLoopback } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
-import { defaultPortal, newPortalGraceDays } from '../../plan/values.js';
+import { defaultPortal } from '../../plan/values.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { detectHostAddress } from '../../util/host-address.js';
 import { hasAnswer } from './answer-edits.js';
 
-export const defaultListenAddress = '127.0.0.1';
-
-/** Clients can't connect to 0.0.0.0, so kits and links then name this machine's address. */
-export function localAddress(answers: Answers): Pick<Member, 'host' | 'listen'> {
-  const listen = textAnswer(answers, 'listen', defaultListenAddress);
-  return isUnspecified(listen) ? { host: detectHostAddress() ?? listen, listen } : { host: listen };
-}
+export const localAddress = (answers: Answers): LocalAddress =>
+  addressFor(textAnswer(answers, 'listen', defaultListenAddress));
 
 export const isReachable = (answers: Answers): boolean => !isLoopback(localAddress(answers).host);
 
 /** A local cluster that other machines can reach has a portal, so that an invitation works at once. */
 export function portalFields(answers: Answers): object {
   if (!isReachable(answers)) return {};
-  const { host, listen = host } = localAddress(answers);
-  const port = Number(answers.portalPort ?? defaultPortal.port);
-  return { portal: { host, port, ...(isIpAddress(listen) && { listen }), graceDays: newPortalGraceDays } };
+  return { portal: portalAt(localAddress(answers), Number(answers.portalPort ?? defaultPortal.port)) };
 }
 
 /** Members that share this machine get consecutive ports. @param index of the member, from 0 */

@@ -9,10 +9,11 @@ import {
 import { applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { defaultPlan } from '../../plan/plan.js';
+import { limitsValidity } from '../../plan/typed-edits.js';
 import { quoteValue } from '../../util/format.js';
 import { imageName, version } from '../../version.js';
 import { portQuestion } from './addresses.js';
-import { editsFromAnswers, limitsValidity } from './answer-edits.js';
+import { editsFromAnswers } from './answer-edits.js';
 import { planQuestion } from './answers.js';
 import { caQuestions } from './ca-questions.js';
 import { imageObstacle } from './check-questions.js';

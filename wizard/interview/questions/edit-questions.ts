@@ -3,7 +3,8 @@
 import { type Answers, invisibleFinding, type TextQuestion } from '../../cli/prompts/question.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { type EditId, firstMistake, hasAnswer, noEditAnswer } from './answer-edits.js';
+import { firstMistake } from '../../plan/typed-edits.js';
+import { type EditId, hasAnswer, noEditAnswer } from './answer-edits.js';
 import { chosenRunMode, planFromAnswers } from './answers.js';
 
 const maxAnswerLength = 16_384;

@@ -1,15 +1,14 @@
 // The questions for members that run as processes on this machine.
 
+import { checkListenAddress, defaultListenAddress } from '../../cli/listen-option.js';
 import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.js';
 import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.js';
 import { type Answers, assumed, type Question, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import type { Finding } from '../../errors/finding.js';
-import { isIpAddress, isLoopback } from '../../plan/address.js';
-import { hostRule } from '../../plan/rules.js';
+import { isLoopback } from '../../plan/address.js';
 import { defaultPortal } from '../../plan/values.js';
 import { findFreePort, findFreePorts, type PortProbe, probeMemberPorts } from '../../runtime/ports.js';
-import { detectHostAddress } from '../../util/host-address.js';
-import { chosenPorts, defaultListenAddress, isReachable, localAddress } from './addresses.js';
+import { chosenPorts, isReachable, localAddress } from './addresses.js';
 import { memberIds, planQuestion } from './answers.js';
 import { preflightQuestions } from './check-questions.js';
 import { clusterEditQuestions } from './edit-questions.js';
@@ -21,14 +20,7 @@ const listenQuestion = (probe: PortProbe): TextQuestion => ({
   explanation:
     "With this machine's network address or DNS name, or 0.0.0.0, other machines can reach the members and a portal for invitations.",
   default: defaultListenAddress,
-  async check(listen) {
-    const { host } = localAddress({ listen });
-    const finding = hostRule(host);
-    if (finding !== undefined || !isIpAddress(host) || listen === defaultListenAddress) return finding;
-    if ((await probe(listen, 0)) === undefined) return undefined;
-    const own = detectHostAddress(host) ?? defaultListenAddress;
-    return { what: `${listen} is not an address of this machine`, hint: `use one that it has, such as ${own}` };
-  },
+  check: (listen) => checkListenAddress(listen, probe),
 });
 
 const earlierMembers = (answers: Answers, index: number) =>

@@ -20,7 +20,7 @@ import {
 } from '../portal/background.js';
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { startPortalOnHost } from '../portal/start.js';
-import { readPortalTarget } from '../portal/stranded-kits.js';
+import { readPortalTarget, stillReaches } from '../portal/stranded-kits.js';
 
 /** Whether Quorate can start it: beside a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {
@@ -52,7 +52,7 @@ export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: bo
   if (portal.member !== undefined && hasCopiedFiles)
     return [...stop, manualChange('portal', 'portal', `does not respond at ${url}`, installerHint(dir))];
   if (portal.member !== undefined || (await controlsPortal(workspace, portal)))
-    return [...stop, { ...start, ...(before !== url && { warning }) }];
+    return [...stop, { ...start, ...(!stillReaches(before, portal) && { warning }) }];
   const hint =
     (await portalPlacementAdvice(plan)) ?? `copy ${join(dir, portalFolder())} to its machine, and start it there`;
   return [manualChange('portal', 'portal', `does not respond at ${url}`, hint)];

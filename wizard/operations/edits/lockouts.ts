@@ -43,7 +43,9 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
   const change = automaticChange('member', 'change', `address of ${name}`, `clients connect to ${clientUrl(member)}`);
   const resend = 'send the users their updated kits';
   // Certificates always have the loopback addresses, and may keep others, but the member listens on only one.
+  const keepsLoopback = !isLoopback(member.host) && isLoopback(hostOfUrl(url)) && member.peerHost === hostOfUrl(url);
   const hasLeftAddress =
+    !keepsLoopback &&
     member.listen === undefined &&
     [member.host, hostOfUrl(url)].every(isIpAddress) &&
     canonicalHost(member.host) !== canonicalHost(hostOfUrl(url));

@@ -1,7 +1,8 @@
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { readPortalFile } from '../../artifacts/portal.js';
-import type { Plan } from '../../plan/plan.js';
+import { hostOfUrl, isLoopback } from '../../plan/address.js';
+import { type Plan, type PortalSettings, portalUrl } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
 import { scriptUpgradeCommand } from './script.js';
@@ -13,6 +14,14 @@ export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalA
   return readPortalFile(folder)
     .then((settings) => readPortalEndpoint(folder, settings))
     .catch(() => undefined);
+}
+
+/** A portal that listens on all addresses keeps its loopback address. */
+export function stillReaches(url: string, portal: PortalSettings): boolean {
+  if (url === portalUrl(portal)) return true;
+  const host = hostOfUrl(new URL(url));
+  const isEverywhere = portal.member === undefined && portal.listen === undefined && !isLoopback(portal.host);
+  return isEverywhere && isLoopback(host) && url === portalUrl({ ...portal, host });
 }
 
 /** Names the users whose kits can't renew since the portal's address or TLS key has changed. */
@@ -29,7 +38,7 @@ export async function warnOfStrandedKits(workspace: Workspace, before: PortalAdd
     report.warn(`these users have an old renew.sh, which does not accept the changed portal: ${namesOf(true)}`);
     report.hint(`they must run this in the kit's folder: ${scriptUpgradeCommand(after)}`);
   }
-  if (before.url !== after.url && namesOf(false) !== '') {
+  if (plan.portal !== undefined && !stillReaches(before.url, plan.portal) && namesOf(false) !== '') {
     report.warn(
       `the portal has a new address; these users' kits are updated only if ${before.url} still reaches the portal: ${namesOf(false)}`,
     );

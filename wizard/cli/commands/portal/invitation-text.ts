@@ -2,7 +2,6 @@
 
 import { describeRole, type UserAccess } from '../../../access/resulting.js';
 import { currentTransport } from '../../../client/transport.js';
-import { command } from '../../../errors/hints.js';
 import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
 import type { Terminal } from '../../terminal.js';
@@ -63,11 +62,7 @@ export function printInvitation(
 export async function explainReach(terminal: Terminal, { url }: PortalEndpoint, isRunning: boolean): Promise<void> {
   const host = hostOfUrl(new URL(url));
   const port = httpsPortOf(new URL(url));
-  if (isLoopback(host))
-    terminal.say(
-      `The link works on this machine only. For others, set portal.host and each member's host in the plan to this machine's address, and run ${command('apply')}`,
-    );
-  else if (isRunning && (await currentTransport().socketFor(host, port)) !== undefined)
+  if (!isLoopback(host) && isRunning && (await currentTransport().socketFor(host, port)) !== undefined)
     terminal.warn(
       `this machine reached the portal through SSH. The link works only from a network that reaches port ${port} of ${host}`,
     );

@@ -29,6 +29,7 @@ import { explainGrantExpiry } from '../until.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 import { chooseInvitees } from './invitees.js';
+import { checkReach } from './reach.js';
 
 /** What each user is sent. It is also the JSON of the command. */
 const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitations, approve: boolean) =>
@@ -73,6 +74,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const lifeMs = parseLinkLifetime(given.for);
   const isGuided = terminal.interactive && terminal.isOnScreen && given.yes !== true && given.json !== true;
   const invitees = await chooseInvitees(context, given, isGuided);
+  if (given.json !== true) await checkReach(context, invitees, { isGuided, isList: given.from !== undefined });
   const { plan: before } = await reopenWorkspace(context);
   const guide = isGuided ? await import('./offer.js') : undefined;
   const placement = before.portal === undefined ? await guide?.placeNewPortal(before, dir) : undefined;

@@ -1,0 +1,23 @@
+import type { ExecutionContext } from 'ava';
+import { execute } from './programs.js';
+import { shell } from './shell.js';
+
+let links = 0;
+
+/** A link to another network namespace, in which `wrapper` runs the command after it. */
+export async function createLink(t: ExecutionContext) {
+  links += 1;
+  const [near, far, device] = [`198.19.${links}.1`, `198.19.${links}.2`, `kit${links}`];
+  const ip = (line: string) => execute('ip', line.split(' '));
+  await ip(`link add ${device} up type veth peer name ${device}-far`);
+  t.teardown(() => shell(`ip link delete ${device}`).then(() => {}));
+  await ip(`address add ${near}/30 dev ${device}`);
+  const script = `
+    nsenter --net=/proc/${process.pid}/ns/net ip link set ${device}-far netns $$
+    ip address add ${far}/30 dev ${device}-far
+    ip link set ${device}-far up
+    ip route add default via ${near}
+    ip link set lo up
+    exec "$@"`;
+  return { near, far, wrapper: ['unshare', '--net', 'sh', '-ec', script, 'sh'] };
+}

@@ -1,0 +1,33 @@
+import test from 'ava';
+import { withValue } from '../../../wizard/plan/edit-text.js';
+import { parseAssignment } from '../../../wizard/plan/field-edits.js';
+import { applyTypedEdits } from '../../../wizard/plan/typed-edits.js';
+import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
+
+const plan = `version: 1
+cluster:
+  name: demo # first
+pki: { longLived: true }
+members:
+  # second
+  - { name: m1, host: a, addresses: [b, c] }
+  - name: m2
+    host: d # third
+    listen: 0.0.0.0
+`;
+
+test("an assignment changes the plan's text, and keeps its comments", (t) => {
+  for (const [assignment, expected] of [
+    ['max-txn-ops=200', /settings:\n {4}max-txn-ops: 200\n/],
+    ['members[*].host=e', /host: e, .*host: e # third/s],
+    ['members[m1].addresses=b,e', /\[ ?b, e ?\]/],
+    ['members[m1].addresses=e', /\[ ?e ?\]/],
+    ['members[m2].listen=null', /# third\n$/],
+    ['members[2]={name: m3, host: e}', /- \{ name: m3, host: e \}\n$/],
+    ['pki.certDays=90', /longLived: false, certDays: 90/],
+  ] as const) {
+    const text = withValue(plan, applyTypedEdits(readYamlValue(plan), [parseAssignment(assignment)]));
+    t.regex(text, expected);
+    t.regex(text, /# first.*# second.*# third/s);
+  }
+});

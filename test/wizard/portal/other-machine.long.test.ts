@@ -1,0 +1,34 @@
+import { join } from 'node:path';
+import { stopBackgroundPortal } from '../../../wizard/operations/portal/background.js';
+import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { copyOut } from '../../support/kit-copies.js';
+import { createLink } from '../../support/network-link.js';
+import { execute } from '../../support/programs.js';
+import { main, runHere } from '../../support/quorate.js';
+import { asRoot } from '../../support/required-tools.js';
+import { inKit } from '../../support/shell.js';
+import { answer, openPane } from '../../support/tmux.js';
+
+const quorate = `'${process.execPath}' '${main}'`;
+
+const { serial } = asRoot('etcdctl', 'tmux', 'curl', 'openssl', 'ip', 'unshare');
+
+serial('after init --yes, one invite lets a user on another machine connect', async (t) => {
+  const home = temporaryFolder(t);
+  const dir = join(home, 'quorate');
+  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
+  t.like(await runHere(['init', '--yes', '--dir', dir]), { code: 0 });
+  const kit = copyOut({ at: (path) => join(dir, path) }, 'users/app');
+  const pane = openPane(t, `${quorate} invite kim --readwrite /shop/ --dir '${dir}'`);
+  await pane.shows(/^other machines can't reach.*\n\? Restart it to listen at/);
+  answer(pane, 'y');
+  const screen = await pane.shows(/ended with/, 240_000);
+  t.notRegex(screen, /warning|error/);
+  const [, line, code] = /^\s*(curl .*)$[\s\S]*by phone\s+(\S+)/m.exec(screen) ?? [];
+  const script = `export QUORATE_CODE=${code}; ${line} && cd kim && . ./load.sh && etcdctl put /shop/a 1`;
+  const { wrapper } = await createLink(t);
+  t.regex((await execute('env', [...wrapper, 'sh', '-c', script], { cwd: home })).stdout, /^OK$/m);
+  t.is((await inKit(kit, 'app', 'etcdctl put /app/a 1')).stdout, 'OK\n');
+  t.like(await runHere(['plan', '--live', '--dir', dir]), { code: 0 });
+});

@@ -1,0 +1,56 @@
+// The edits of `apply --set` and `apply --listen`.
+
+import { draftPlan, noEdit, type PlanEdit, parseDirPlan } from '../../dir/plan-store.js';
+import { WizardError } from '../../errors/errors.js';
+import { usageError } from '../../errors/usage.js';
+import { withValue } from '../../plan/edit-text.js';
+import { parseAssignment, splitAssignments } from '../../plan/field-edits.js';
+import { applyTypedEdits, firstMistake, resolveSshFile } from '../../plan/typed-edits.js';
+import { readYamlValue } from '../../plan/yaml-text.js';
+import { allowTunnels } from '../../runtime/runtimes.js';
+import { openWorkspace, type Workspace } from '../../workspace.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { listenEdits } from '../listen-option.js';
+import { printPlanFinding } from '../report.js';
+import { readWorkspace, requirePlanFile } from './plan-file.js';
+
+export interface ApplyTarget {
+  readonly workspace: Workspace;
+  /** Absent if the plan file has the workspace's plan already. */
+  readonly edit?: PlanEdit;
+}
+
+export const editWords = ({ set = [], listen }: Options<'apply'>): readonly string[] => [
+  ...(listen === undefined ? [] : ['--listen', listen]),
+  ...set.flatMap((assignment) => ['--set', assignment]),
+];
+
+/** The mistake is on the command line, and not at a line of the file. */
+function asUsageError(error: unknown): unknown {
+  if (!(error instanceof WizardError) || error.code !== 'plan-refused') return error;
+  const { what, hint } = firstMistake(error);
+  return usageError(what, hint);
+}
+
+/** Reads the plan as the options would change it, and writes nothing. @throws WizardError `usage`, and like `readPlan` */
+export async function readApplyTarget(context: Context, given: Options<'apply'>): Promise<ApplyTarget> {
+  const unedited = async (): Promise<ApplyTarget> => ({
+    workspace: await readWorkspace(context, { allWarnings: true }),
+  });
+  if (editWords(given).length === 0) return unedited();
+  await requirePlanFile(context);
+  const { set = [], listen } = given;
+  const { before } = await draftPlan(context, noEdit);
+  const edits = [
+    ...(listen === undefined ? [] : await listenEdits(before, listen)),
+    ...set.flatMap(splitAssignments).map(parseAssignment).map(resolveSshFile),
+  ];
+  const edit: PlanEdit = (source) => withValue(source, applyTypedEdits(readYamlValue(source), edits));
+  const { text } = await draftPlan(context, edit, asUsageError);
+  if (text === undefined) return unedited();
+  const { plan, warnings } = await parseDirPlan(context, text);
+  for (const warning of warnings) printPlanFinding(context.terminal, warning);
+  allowTunnels(plan, context.dir);
+  return { workspace: openWorkspace(context, plan), edit };
+}

@@ -1,0 +1,54 @@
+// Before an invitation: whether other machines can reach the cluster.
+
+import { command } from '../../../errors/hints.js';
+import type { Invitee } from '../../../operations/users/invitees.js';
+import { isLoopback } from '../../../plan/address.js';
+import { planInvitations } from '../../../portal/invite.js';
+import { detectHostAddress } from '../../../util/host-address.js';
+import { reopenWorkspace } from '../../../workspace.js';
+import type { Context } from '../../command.js';
+import { runsLocally } from '../../prompts/offers.js';
+
+/** The user has agreed only to this change, so `apply` lists and asks if others are pending. */
+async function listenAt(context: Context, listen: string): Promise<void> {
+  const { applyChanges, planApply } = await import('../../../operations/apply/apply.js');
+  const { readApplyTarget } = await import('../apply-edits.js');
+  const { changes } = await planApply(await reopenWorkspace(context));
+  if (changes.some(({ kind }) => kind !== 'portal')) {
+    await (await import('../apply.js')).applyCommand(context, { listen });
+    return;
+  }
+  const { workspace, edit } = await readApplyTarget(context, { listen });
+  await applyChanges(workspace, await planApply(workspace), {}, edit);
+  context.terminal.done(`the members and the portal listen at ${listen}`);
+}
+
+interface ReachOptions {
+  readonly isGuided: boolean;
+  readonly isList: boolean;
+}
+
+/** Says so if an invitation would work only on this machine. A guided user is offered to change that. */
+export async function checkReach(
+  context: Context,
+  invitees: readonly Invitee[],
+  { isGuided, isList }: ReachOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const workspace = await reopenWorkspace(context);
+  const { plan } = workspace;
+  const isPrivate = plan.members.every(({ host }) => isLoopback(host));
+  if (!isPrivate && !isLoopback(plan.portal?.host ?? '')) return;
+  const address = detectHostAddress();
+  const problem = `other machines can't reach the ${isPrivate ? 'cluster' : 'portal'}, so an invitation works on this machine only`;
+  const mayListen = isPrivate && runsLocally(plan);
+  const offers = isGuided && mayListen && address !== undefined;
+  // A refused invitation must not change the cluster.
+  if (offers) await planInvitations(workspace, invitees, isList);
+  terminal.say(problem);
+  if (offers && (await context.confirm(`Restart it to listen at ${address} too, with a portal for invitations?`)))
+    return listenAt({ ...context, planView: 'edited' }, address);
+  const field = isPrivate ? 'members[*].host' : 'portal.host';
+  const words = mayListen ? ['--listen', address ?? 'ADDRESS'] : ['--set', `${field}=ADDRESS`];
+  terminal.say(`to change that: ${command('apply', ...words)}`);
+}

@@ -1,0 +1,89 @@
+// What `--listen` means for the members on this machine, and for their portal.
+
+import type { Finding } from '../errors/finding.js';
+import { usageError } from '../errors/usage.js';
+import { isIpAddress, isLoopback, isUnspecified } from '../plan/address.js';
+import type { FieldEdit } from '../plan/field-edits.js';
+import { type Member, type Plan, peerHostOf } from '../plan/plan.js';
+import { hostRule } from '../plan/rules.js';
+import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
+import { findFreePort, type PortProbe, probePort } from '../runtime/ports.js';
+import { resolveHost } from '../runtime/ssh/survey.js';
+import { isOwnHost } from '../runtime/ssh/this-machine.js';
+import { detectHostAddress } from '../util/host-address.js';
+
+export type LocalAddress = Pick<Member, 'host' | 'listen'>;
+
+export const defaultListenAddress = '127.0.0.1';
+
+export function splitListenOption(text: string): { readonly address: string; readonly port: string | undefined } {
+  const [, bracketed, plain, port] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? [];
+  return { address: bracketed ?? plain ?? text, port };
+}
+
+/** Clients can't connect to 0.0.0.0, so kits and links then name this machine's address. */
+export const addressFor = (listen: string): LocalAddress =>
+  isUnspecified(listen) ? { host: detectHostAddress() ?? listen, listen } : { host: listen };
+
+export const portalAt = ({ host, listen = host }: LocalAddress, port: number): object => ({
+  host,
+  port,
+  ...(isIpAddress(listen) && { listen }),
+  graceDays: newPortalGraceDays,
+});
+
+export async function checkListenAddress(listen: string, probe: PortProbe): Promise<Finding | undefined> {
+  const { host } = addressFor(listen);
+  const finding = hostRule(host);
+  if (finding !== undefined || !isIpAddress(host) || listen === defaultListenAddress) return finding;
+  if ((await probe(listen, 0)) === undefined) return undefined;
+  const own = detectHostAddress(host) ?? defaultListenAddress;
+  return { what: `${listen} is not an address of this machine`, hint: `use one that it has, such as ${own}` };
+}
+
+const editsBelow = (path: FieldEdit['path'], fields: object): FieldEdit[] =>
+  Object.entries(fields).map(([field, value]) => ({ path: [...path, field], value: value ?? null }));
+
+/** Peers stay on the loopback address, where such a member also keeps serving the existing kits. */
+function memberFields(member: Member, { host, listen }: LocalAddress): object {
+  const peerHost = peerHostOf(member);
+  if (peerHost === host) return { host, listen, peerHost: undefined };
+  if (member.peerHost !== undefined || isLoopback(peerHost)) return { host, listen, peerHost };
+  // While the members move, they still connect from the old address.
+  return { host, listen, addresses: [...new Set([...member.addresses, member.host])] };
+}
+
+async function portalEdits({ portal }: Plan, address: LocalAddress): Promise<readonly FieldEdit[]> {
+  const { host, listen = host } = address;
+  if (portal === undefined) {
+    if (isLoopback(host)) return [];
+    return [{ path: ['portal'], value: portalAt(address, await findFreePort(listen, defaultPortal.port, probePort)) }];
+  }
+  const isInPlace = portal.host === host || (isLoopback(portal.host) && isLoopback(host));
+  // Without `listen`, it has all addresses, so that existing kits and links still reach it.
+  return isInPlace ? [] : editsBelow(['portal'], { host, listen: undefined });
+}
+
+/** @throws WizardError `usage` */
+async function parseOwnAddress(listen: string): Promise<LocalAddress> {
+  const finding = await checkListenAddress(listen, probePort);
+  if (finding !== undefined) throw usageError(finding.what, finding.hint);
+  if (!isIpAddress(listen) && !(await resolveHost(listen)).some(isOwnHost))
+    throw usageError(`${listen} does not resolve to this machine`, 'use its IP address');
+  return addressFor(listen);
+}
+
+/** Moves an existing cluster. @param option ADDRESS or ADDRESS:PORT @throws WizardError `usage` */
+export async function listenEdits(plan: Plan, option: string): Promise<readonly FieldEdit[]> {
+  if (plan.cluster.run !== 'local')
+    throw usageError('--listen is for members on this machine', "for others: --set 'members[NAME].host=ADDRESS'");
+  const { address: listen, port } = splitListenOption(option);
+  const address = await parseOwnAddress(listen);
+  const keepsPorts = port === undefined || Number(port) === plan.members[0]?.clientPort;
+  const ofMembers = plan.members.flatMap((member, index) => {
+    const clientPort = Number(port) + 2 * index;
+    const ports = keepsPorts ? {} : { clientPort, peerPort: clientPort + 1 };
+    return editsBelow(['members', index], { ...memberFields(member, address), ...ports });
+  });
+  return [...ofMembers, ...(await portalEdits(plan, address))];
+}

@@ -1,0 +1,38 @@
+// What `--set` means beyond the assignment itself, for `init` and `apply` alike.
+
+import type { WizardError } from '../errors/errors.js';
+import { type Finding, formatPlanPath } from '../errors/finding.js';
+import { valueAt } from '../util/input.js';
+import { applyFieldEdits, editedValue, type FieldEdit } from './field-edits.js';
+import { everyEntry } from './field-paths.js';
+import { typedPath } from './server-list.js';
+
+/** The first login finds ssh's files from the current folder, and later ones from DIR. */
+export function resolveSshFile({ path, value }: FieldEdit): FieldEdit {
+  const isFile = /^cluster\.ssh\.(key|config)$/.test(path.join('.')) && typeof value === 'string' && value !== '';
+  return { path, value: isFile ? typedPath(value) : value };
+}
+
+/** A number of days is meant for all certificates, unless the edits also ask for long-lived ones. */
+export function limitsValidity(edits: readonly FieldEdit[]): boolean {
+  const longLived = editedValue(edits, 'pki', 'longLived');
+  return longLived === undefined ? editedValue(edits, 'pki', 'certDays') !== undefined : longLived === false;
+}
+
+const withoutLongLived: readonly FieldEdit[] = [
+  { path: ['pki', 'longLived'], value: false },
+  { path: ['access', 'users', everyEntry, 'longLived'], value: null },
+];
+
+/** @returns a value for `parsePlan` @throws WizardError `usage` */
+export function applyTypedEdits(plan: unknown, edits: readonly FieldEdit[]): unknown {
+  const endsLongLived = valueAt(plan, 'pki', 'longLived') === true && limitsValidity(edits);
+  return applyFieldEdits(plan, [...(endsLongLived ? withoutLongLived : []), ...edits]);
+}
+
+/** Names the field, because one answer may set several. */
+export function firstMistake({ findings, message, hint }: WizardError): Finding {
+  const finding = findings.find(({ severity }) => severity === 'error');
+  if (finding === undefined) return { what: message, hint };
+  return { what: `${formatPlanPath(finding.path)}: ${finding.what}`, hint: finding.hint };
+}
