@@ -21,10 +21,10 @@ import {
 } from './finding.js';
 import type { MemberStatusResponse } from './members.js';
 import {
+  endpointFindings,
   hashFindings,
   measureStatuses,
   membershipFindings,
-  separateClusterFindings,
   statusFailureFinding,
   statusFindings,
   uncontactedMemberFindings,
@@ -63,7 +63,7 @@ export async function examineLive(
       ),
       ...statusFindings(seen),
       ...proxyFindings(client),
-      ...(plan === undefined ? separateClusterFindings(seen) : versionFindings(plan, seen)),
+      ...(plan === undefined ? endpointFindings(seen) : versionFindings(plan, seen)),
     ];
     // Further requests would fail for the same reason.
     if (failed.filter(({ severity }) => severity === 'error').length === client.endpoints.length)

@@ -8,13 +8,14 @@ import {
 } from '#cluster';
 import { quoteShellPrintable } from '#templates';
 import type { StatusResults } from '../client/maintenance.js';
-import { requestStatuses } from '../client/maintenance.js';
+import { alarmKinds, requestStatuses } from '../client/maintenance.js';
 import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { quorumSize } from '../plan/plan.js';
 import { quoteValue } from '../util/format.js';
+import { availabilityFindings } from './availability.js';
 import {
   type DoctorFinding,
   doctorErrorFinding,
@@ -105,11 +106,7 @@ const isValid = (url: string): boolean =>
 const reasonOf = (cause: unknown): string => quoteValue(cause instanceof Error ? cause.message : String(cause), 300);
 
 export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFinding[] => [
-  ...seen.flatMap(({ endpoint, status: { leader, errors, index, appliedIndex }, tookMs }) => [
-    ...(leader === 0n ? [doctorErrorFinding('no-leader', endpoint, 'no leader')] : []),
-    ...errors
-      .filter((text) => /alarm/i.test(text))
-      .map((text) => doctorErrorFinding('alarm-raised', endpoint, text.slice(0, 200), alarmFix(text))),
+  ...seen.flatMap(({ endpoint, status: { index, appliedIndex }, tookMs }) => [
     ...(index - appliedIndex > lagMax
       ? [doctorWarningFinding('apply-lags', endpoint, `${index - appliedIndex} log entries are not applied yet`)]
       : []),
@@ -120,12 +117,15 @@ export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFin
   ...versionFindings(seen),
 ];
 
-const alarmFix = (text: string): string =>
-  /corrupt/i.test(text)
-    ? `${command('recover')} replaces the member that differs; without a plan, find it with etcdctl endpoint hashkv --cluster`
-    : `${command('recover')}; without a plan: quorate compact, quorate defrag, then etcdctl alarm disarm`;
+/** With a plan, `findProblems` reports these, as it does for `status`. */
+export const endpointFindings = (seen: readonly MemberStatusResponse[]): DoctorFinding[] => [
+  ...availabilityFindings(
+    seen.map((each) => ({ where: each.endpoint, lacksLeader: each.status.leader === 0n, alarms: alarmKinds([each]) })),
+  ),
+  ...separateClusterFindings(seen),
+];
 
-/** Members that respond with different cluster IDs. With a plan, `withDivergence` reports them. */
+/** Members that respond with different cluster IDs. */
 export function separateClusterFindings(seen: readonly MemberStatusResponse[]): DoctorFinding[] {
   const ids = [...new Set(seen.map(({ status }) => status.header.clusterId))];
   if (ids.length < 2) return [];
@@ -202,7 +202,7 @@ export function membershipFindings(
       );
     found.push(...urlFindings(name, member, members, usesTls));
   }
-  if (plan !== undefined) found.push(...planFindings(members, plan));
+
   if (hasQuorum) return found;
   const hint = noQuorumHint(plan);
   return found.map((each) => (fixedByMembershipChange.includes(each.code) ? { ...each, hint } : each));
@@ -241,7 +241,7 @@ function unstartedHint(
   return steps.join('; ');
 }
 
-const fixedByMembershipChange: readonly DoctorFinding['code'][] = ['even-voters', 'is-learner', 'members-differ'];
+const fixedByMembershipChange: readonly DoctorFinding['code'][] = ['even-voters', 'is-learner'];
 
 function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[], usesTls: boolean): DoctorFinding[] {
   // Nothing connects to the default peer URL of a single member.
@@ -255,26 +255,6 @@ function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[
   return [
     ...plain.map((url) => doctorErrorFinding('plain-url', name, `advertises ${url}`)),
     ...dead.map((url) => doctorErrorFinding('dead-address', name, `advertises ${url}`)),
-  ];
-}
-
-function planFindings(members: readonly MemberInfo[], plan: Plan): DoctorFinding[] {
-  const live = members.map(({ name }) => name);
-  const planned = plan.members.map(({ name }) => name);
-  const missing = planned.filter((name) => !live.includes(name));
-  const unplanned = live.filter((name) => name !== '' && !planned.includes(name));
-  return [
-    ...missing.map((name) =>
-      doctorWarningFinding('members-differ', name, 'in the plan, but not in the cluster', command('apply --live')),
-    ),
-    ...unplanned.map((name) =>
-      doctorWarningFinding(
-        'members-differ',
-        name,
-        'in the cluster, but not in the plan',
-        'add it to the plan, or remove it with etcdctl member remove',
-      ),
-    ),
   ];
 }
 

@@ -1,6 +1,7 @@
 import test from 'ava';
 import type { MemberInfo, MemberStatus } from '#cluster';
 import {
+  endpointFindings,
   hashFindings,
   type MemberStatusResponse,
   membershipFindings,
@@ -62,13 +63,20 @@ test('three healthy members produce no findings', (t) => {
 
 for (const [code, status, tookMs] of [
   ['no-leader', { leader: 0n }],
-  ['alarm-raised', { errors: ['memberID:1 alarm:NOSPACE '] }],
+  ['alarm-raised', { alarms: [{ kind: 'NOSPACE' }] }],
   ['apply-lags', { index: 100_000 }],
   ['versions-differ', { version: '3.5.0' }],
   ['slow-answers', {}, 1_200],
 ] as const) {
   test(`a member's status produces the finding ${code}`, (t) =>
-    t.deepEqual(codes(statusFindings([seen(1), seen(2, status as Partial<MemberStatus>, tookMs)])), [code]));
+    t.deepEqual(
+      codes(
+        [statusFindings, endpointFindings].flatMap((check) =>
+          check([seen(1), seen(2, status as Partial<MemberStatus>, tookMs)]),
+        ),
+      ),
+      [code],
+    ));
 }
 
 for (const [code, more] of [
@@ -102,15 +110,7 @@ test('a lost quorum, an even number of voters, a learner and differences from th
     member(4, { name: 'y' }),
     member(5, { learner: true }),
   ];
-  t.deepEqual(codes(membershipFindings(members, [seen(1)], plan, true)), [
-    'no-quorum',
-    'even-voters',
-    'is-learner',
-    'members-differ',
-    'members-differ',
-    'members-differ',
-    'members-differ',
-  ]);
+  t.deepEqual(codes(membershipFindings(members, [seen(1)], plan, true)), ['no-quorum', 'even-voters', 'is-learner']);
 });
 
 test('membership changes are suggested only while the cluster has a quorum', (t) => {

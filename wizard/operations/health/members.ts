@@ -1,6 +1,6 @@
 // Problems of members and their hosts. Pure.
 
-import { alarmTexts } from '../../client/maintenance.js';
+import { availabilityFindings } from '../../doctor/availability.js';
 import {
   applyLive,
   type DoctorFinding,
@@ -20,26 +20,27 @@ import { isServing } from './report.js';
 const recover: Hint = [{ command: ['recover'] }];
 const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];
 
+const placeOf = ({ name, endpoint }: MemberReport): string => (name === '-' ? endpoint : name);
+
 function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | undefined {
   const { state, reason = state, next } = member;
-  const where = member.name === '-' ? member.endpoint : member.name;
+  const where = placeOf(member);
   if (member.ended !== undefined) return doctorErrorFinding('unreachable', where, 'not running', start);
   // `recover` diagnoses the same faults, and asks before it acts.
   if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command: ['recover'] };
   if (state === 'unreachable') return doctorErrorFinding('unreachable', where, 'does not respond', repair);
-  if (state === 'no leader') return doctorErrorFinding('no-leader', where, 'no leader', repair);
+
   return member.isDiverged ? doctorErrorFinding('members-diverged', where, reason, repair) : undefined;
 }
 
 /** @param repair the hint for problems whose cause is unknown */
 export function availabilityProblems(members: readonly MemberReport[], repair: Hint): DoctorFinding[] {
-  const alarms = new Set(members.flatMap((member) => member.alarms ?? []));
-  return [
-    ...members.flatMap((member) => memberProblem(member, repair) ?? []),
-    ...[...alarms].map((kind) =>
-      doctorErrorFinding('alarm-raised', 'the cluster', `alarm ${kind}: ${alarmTexts[kind]}`, repair),
-    ),
-  ];
+  const states = members.map((member) => ({
+    where: placeOf(member),
+    lacksLeader: member.state === 'no leader' && member.next === undefined,
+    alarms: member.alarms ?? [],
+  }));
+  return [...members.flatMap((member) => memberProblem(member, repair) ?? []), ...availabilityFindings(states, repair)];
 }
 
 export const areStopped = (members: readonly MemberReport[]): boolean =>

@@ -62,13 +62,11 @@ function unreadableProblems({ files, missingUsers, cluster }: Health): DoctorFin
   );
 }
 
-/** The examination has more detail about these, for example a finding for each port. */
-const examinedInDetail: readonly DoctorCode[] = ['unreachable', 'no-leader', 'alarm-raised'];
-
 /** Where both have found the same problem, keeps one finding. */
 function withExamination(quick: readonly DoctorFinding[], examination: readonly DoctorFinding[]): DoctorFinding[] {
-  const replaced = examinedInDetail.filter((code) => examination.some((each) => each.code === code));
-  const kept = quick.filter(({ code }) => !replaced.includes(code));
+  // The examination has a finding for each port.
+  const isUnreachable = ({ code }: DoctorFinding): boolean => code === 'unreachable';
+  const kept = examination.some(isUnreachable) ? quick.filter((each) => !isUnreachable(each)) : quick;
   const known = new Set(kept.map(findingKey));
   return [...kept, ...examination.filter((each) => !known.has(findingKey(each)))];
 }

@@ -1,0 +1,34 @@
+// What the members' responses say about the cluster, for `status` and `doctor`. Pure.
+
+import { alarmTexts } from '../client/maintenance.js';
+import type { Hint } from '../errors/hints.js';
+import { type DoctorFinding, doctorErrorFinding } from './finding.js';
+
+export interface MemberAvailability {
+  /** Its name, or else its endpoint. */
+  readonly where: string;
+  readonly lacksLeader: boolean;
+  readonly alarms: readonly (keyof typeof alarmTexts)[];
+}
+
+const alarmRemedies = {
+  CORRUPT: 'find the member that differs with etcdctl endpoint hashkv --cluster, and replace it',
+  NOSPACE: 'quorate compact, quorate defrag, then etcdctl alarm disarm',
+} as const;
+
+/** @param repair replaces the advice for a cluster without a plan */
+export function availabilityFindings(members: readonly MemberAvailability[], repair?: Hint): DoctorFinding[] {
+  const leaderless = members.filter(({ lacksLeader }) => lacksLeader);
+  const kinds = [...new Set(members.flatMap(({ alarms }) => alarms))];
+  return [
+    ...leaderless.map(({ where }) => doctorErrorFinding('no-leader', where, 'no leader', repair)),
+    ...kinds.map((kind) =>
+      doctorErrorFinding(
+        'alarm-raised',
+        'the cluster',
+        `alarm ${kind}: ${alarmTexts[kind]}`,
+        repair ?? alarmRemedies[kind],
+      ),
+    ),
+  ];
+}
