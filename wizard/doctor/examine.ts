@@ -15,7 +15,7 @@ import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import type { SkippedCheck } from '../errors/skipped.js';
 import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
-import { isStopped, runsOutsideDir, runtimeFor } from '../runtime/runtimes.js';
+import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { accessDriftFindings, userCertificateFindings } from './access.js';
 import { isOfOtherCa } from './connection.js';
 import { validityFindings } from './expiry.js';
@@ -51,7 +51,7 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
     return [doctorSkippedFinding(dir, 'certificates, this machine and the members', 'it has no CA yet')];
   const found = await asFarAsReadable(() => inspectOwn(plan, around));
   const host = await Promise.all([
-    (await runsOutsideDir(plan, dir)) ? [] : portFindings(plan, dir),
+    (await runtimeFor(plan).driver.manager(dir)) === 'adopted-local' ? [] : portFindings(plan, dir),
     writablePathFindings(dir),
     checkDiskSpace(dir),
     systemdUnitFindings(plan, dir),
@@ -118,7 +118,8 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
 }
 
 async function findLiveObstacle(plan: Plan, dir: string): Promise<string | undefined> {
-  if ((await isStopped(plan, dir)) && !(await runsOutsideDir(plan, dir))) return 'they are stopped';
+  if ((await isStopped(plan, dir)) && (await runtimeFor(plan).driver.manager(dir)) !== 'adopted-local')
+    return 'they are stopped';
   return (await pathExists(join(dir, kitFiles(rootUserAndRole).certificate))) ? undefined : 'root has no certificate';
 }
 
@@ -145,7 +146,7 @@ async function servedOf(
       .filter(({ where }) => plan.members.length > 1 || !isPeerPort(where))
       .map((each) => (isPeerPort(each.where) ? withoutPeerChain(each) : each)),
   ];
-  return servedFindings(results, plan.members, await driver.isManaged(around.dir));
+  return servedFindings(results, plan.members, (await driver.manager(around.dir)) !== 'user');
 }
 
 /** Members may use a separate peer CA, as in k3s. */
@@ -162,7 +163,10 @@ function withoutPeerChain(result: VerificationResult): VerificationResult {
 async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const runtime = runtimeFor(plan);
   const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dir) : [];
-  const hint = (await runsOutsideDir(plan, dir)) ? runtime.texts.adoption(dir).join('; ') : undefined;
+  const hint =
+    (await runtimeFor(plan).driver.manager(dir)) === 'adopted-local'
+      ? runtime.texts.adoption(dir).join('; ')
+      : undefined;
   return waiting.map((name) =>
     doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means', hint),
   );

@@ -27,7 +27,7 @@ function expiryFinding(entry: InventoryEntry, where: string): DoctorFinding {
 
 /** Offers long-lived certificates for a cluster on hosts, until its plan makes the choice. */
 export async function validityFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  const isOnHosts = isFilesOnly(plan) || (await runtimeFor(plan).driver.isDeployed(dir));
+  const isOnHosts = isFilesOnly(plan) || (await runtimeFor(plan).driver.manager(dir)) === 'ssh';
   if (plan.pki.longLived !== undefined || !isOnHosts || !runtimeFor(plan).layout.hasMemberFiles) return [];
   const what = `they last ${plan.pki.certDays} days, and could last as long as the CA`;
   const hint = `in the plan, set longLived: true under pki and for each application's user, and run ${command('apply')}; false ends this note`;

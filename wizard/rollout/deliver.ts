@@ -17,7 +17,7 @@ export async function deliverChanges(
   release: ReleaseOptions = {},
 ): Promise<PlannedRollout | undefined> {
   const { plan, dir, runtime } = workspace;
-  if (!(await runtime.driver.isManaged(dir))) return undefined;
+  if ((await runtime.driver.manager(dir)) === 'user') return undefined;
   const scopes = new Set(allowed);
   const rollout = await rollOut(workspace, { members: plan.members, scopes, release });
   const lacking = (await runtime.driver.pendingChanges(dir))

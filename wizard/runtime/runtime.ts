@@ -115,6 +115,15 @@ export interface MemberLayout {
   hostLayout(): HostLayout;
 }
 
+/**
+ * Who starts and restarts the members now.
+ * - `local`: Quorate, as processes on this machine
+ * - `ssh`: Quorate, on the hosts where `deploy` has installed them
+ * - `adopted-local`: their previous owner on this machine, until `up` takes them over
+ * - `user`: the administrator or another tool, also before the first `deploy`
+ */
+export type Manager = 'local' | 'ssh' | 'adopted-local' | 'user';
+
 /** Observes and changes the members. */
 export interface MemberDriver {
   /** Called before a new DIR is written. @throws WizardError if its files would replace those of an installed cluster */
@@ -135,8 +144,7 @@ export interface MemberDriver {
   requireOwnMembers(action: string): void;
   /** Runs a command that can change the cluster, unless DIR is an outdated copy. @throws WizardError `stale-dir`, `host-unfit` */
   guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
-  /** Whether Quorate can change the members. It can't on hosts that were set up without `quorate deploy`. */
-  isManaged(dir: string): Promise<boolean>;
+  manager(dir: string): Promise<Manager>;
   pendingChanges(dir: string): Promise<readonly PendingChange[]>;
   /** Asks for confirmation to change these members now, unless the command implies it. */
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
@@ -172,8 +180,7 @@ export interface MemberDriver {
   uninstall(session: Session, member: Member): Promise<void>;
   /** Present if `snapshot restore` can write to the members' data folders directly. */
   readonly inPlace?: InPlaceRestore;
-  /** Whether `quorate deploy` has started members on hosts. */
-  isDeployed(dir: string): Promise<boolean>;
+
   /** What the cluster was installed as, according to the first of its hosts that responds. */
   installedAs?(session: Session): Promise<ClusterIdentity | undefined>;
   /** The `cluster.instance` that was deployed; empty for none. */

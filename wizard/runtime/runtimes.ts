@@ -25,10 +25,3 @@ export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
   (await runtimeFor(plan).driver.stoppedMembers(dir)).length === plan.members.length;
 
 export { allowTunnels } from './hosts/allow-tunnels.js';
-
-/** Whether the members are adopted processes on this machine, which Quorate has never started, and so can't stop or restart. */
-export async function runsOutsideDir(plan: Plan, dir: string): Promise<boolean> {
-  const { driver } = runtimeFor(plan);
-  if (driver.control !== 'processes' || (await driver.foreignMembers(dir)).length === 0) return false;
-  return (await driver.startedMembers(dir)).length === 0;
-}

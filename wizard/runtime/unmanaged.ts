@@ -29,7 +29,7 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
       throw new WizardError('not-local', what, { hint });
     },
     guard: (_options, run) => run(),
-    isManaged: async () => false,
+    manager: async () => 'user',
     pendingChanges: async () => [],
     confirmChange: async () => false,
     openRollout: () => assert.fail('members that are not managed have no rollouts'),
@@ -40,7 +40,6 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
     prepareMember: async () => {},
     stopRemoved: async () => undefined,
     uninstall: async () => {},
-    isDeployed: async () => false,
   } satisfies Partial<MemberDriver>;
   return { layout, driver };
 }

@@ -92,7 +92,7 @@ export async function observeCas(plan: Plan, context: InventoryContext): Promise
 
 /** Without `--yes`, a command that has no terminal uploads nothing. */
 const uploadOption = async (plan: Plan, dir: string): Promise<string[]> =>
-  (await runtimeFor(plan).driver.isDeployed(dir)) ? ['--yes'] : [];
+  (await runtimeFor(plan).driver.manager(dir)) === 'ssh' ? ['--yes'] : [];
 
 /** The portal's CA, and its HTTPS certificate if the plan supplies one. */
 export async function observePortalFiles(plan: Plan, { dir }: InventoryContext): Promise<readonly Observation[]> {

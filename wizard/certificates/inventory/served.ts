@@ -91,13 +91,13 @@ export async function observeOwnMembers(
 ): Promise<readonly Observation[]> {
   const { dir } = context;
   const { driver, texts } = runtimeFor(plan);
-  const isManaged = await driver.isManaged(dir);
-  const isDeployed = await driver.isDeployed(dir);
+  const manager = await driver.manager(dir);
   const servers = members.flatMap((member) => {
-    const next = isDeployed ? command('deploy --certificates') : (texts.deliver(dir, member) ?? command('doctor'));
+    const next =
+      manager === 'ssh' ? command('deploy --certificates') : (texts.deliver(dir, member) ?? command('doctor'));
     // Both certificates are installed together, and a peer network is only reached through SSH, if at all.
     const ports = portsOf(member).slice(0, hasPeerNetwork(member) ? 1 : 2);
-    return ports.map((port) => ({ ...port, member, next, isManaged }));
+    return ports.map((port) => ({ ...port, member, next, isManaged: manager !== 'user' }));
   });
   const fileOf = (server: Server) => files.find(({ name }) => name === server.name);
   return (await Promise.all(servers.map((server) => compareWithFile(server, fileOf(server), context)))).flat();

@@ -130,7 +130,7 @@ async function adoptStore(
 async function recordCluster(dir: string, plan: Plan): Promise<void> {
   await ensureFolder(join(dir, runFolder));
   const names = plan.members.map(({ name }) => name);
-  if (!(await runtimeFor(plan).driver.isManaged(dir))) await recordAdoptedMembers(dir, names);
+  if ((await runtimeFor(plan).driver.manager(dir)) === 'user') await recordAdoptedMembers(dir, names);
   await recordDeclaredAccess(dir, plan.access);
   await protectFromGit(dir, plan);
 }

@@ -71,7 +71,7 @@ export async function logsCommand(context: Context, given: Options<'logs'>): Pro
   const members = selectMembersByName(plan, given.members ?? []);
   const runtime = runtimeFor(plan);
   const { readLog } = runtime.driver;
-  if (readLog === undefined || !(await runtime.driver.isManaged(context.dir)))
+  if (readLog === undefined || (await runtime.driver.manager(context.dir)) === 'user')
     throw usageError('Quorate has not started these members', runtime.texts.restartMember());
   let code: ExitCode = exitCodes.done;
   for (const member of members) {

@@ -39,7 +39,7 @@ export async function offerToCloseConnections(
   const warn = async (): Promise<void> => {
     for (const warning of await openConnectionWarnings(plan, dir, open)) terminal.warnOnce(warning);
   };
-  if (terminal.interactive && yes !== true && (await workspace.runtime.driver.isManaged(dir))) {
+  if (terminal.interactive && yes !== true && (await workspace.runtime.driver.manager(dir)) !== 'user') {
     // Until the hosts have the revocation list, they also accept new connections.
     if (open.some(({ kind }) => kind === 'connections'))
       await uploadCertificates(workspace).catch(async (error: unknown) => {

@@ -154,7 +154,7 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
     terminal.result(line);
     terminal.say(`after its first scheduled time, check that cron has run it: ${command('upkeep --status')}`);
   }
-  for (const { what, hint } of (await runtimeFor(plan).driver.isDeployed(dir))
+  for (const { what, hint } of (await runtimeFor(plan).driver.manager(dir)) === 'ssh'
     ? await checkUnattendedLogin(plan, context)
     : []) {
     terminal.warn(`${what}, so renewed certificates will not reach the hosts`);

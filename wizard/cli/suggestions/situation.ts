@@ -49,7 +49,7 @@ export async function readCluster(dir: string): Promise<Cluster> {
     .catch(() => undefined);
   if (plan === undefined) return { mode: 'none' };
   const pids = await Promise.all(plan.members.map(async ({ name }) => [name, await readMemberPid(dir, name)] as const));
-  const isDeployed = await runtimeFor(plan).driver.isDeployed(dir);
+  const isDeployed = (await runtimeFor(plan).driver.manager(dir)) === 'ssh';
   return { plan, pids: new Map(pids), mode: isDeployed ? 'deployed' : plan.cluster.run };
 }
 

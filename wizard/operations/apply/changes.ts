@@ -105,7 +105,7 @@ export async function listChanges(
   const members = await phase.list(workspace, { ...observed, ...options });
   const changes = [
     ...describeFiles(workspace, observed.steps),
-    ...((await runtime.driver.isManaged(dir)) ? findMembershipChanges(workspace, live, observed.added) : []),
+    ...((await runtime.driver.manager(dir)) !== 'user' ? findMembershipChanges(workspace, live, observed.added) : []),
     ...members.changes,
     ...(observed.steps.length + members.changes.length > 0 ? await findLockouts(workspace, live) : []),
     ...access.changes,

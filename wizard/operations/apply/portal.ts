@@ -24,7 +24,7 @@ import { readPortalTarget, stillReaches } from '../portal/stranded-kits.js';
 
 /** Whether Quorate can start it: beside a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {
-  if (member !== undefined) return runtime.driver.isDeployed(dir);
+  if (member !== undefined) return (await runtime.driver.manager(dir)) === 'ssh';
   return (await hadBackgroundPortal(dir)) || (await resolveHost(host)).some(isOwnHost);
 }
 

@@ -13,7 +13,8 @@ import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
-import { runsOutsideDir, runtimeFor } from '../../runtime/runtimes.js';
+import type { Manager } from '../../runtime/runtime.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
@@ -94,18 +95,10 @@ export function describeOpenConnections(
   return new Map([...new Set(open.map(({ kind }) => kind))].map((kind) => [kind, describe(kind)]));
 }
 
-/** Whether a command of Quorate restarts the members, rather than their owner. */
-async function canRestartMembers(plan: Plan, dir: string): Promise<boolean> {
-  const { driver } = runtimeFor(plan);
-  return driver.control === 'processes' ? !(await runsOutsideDir(plan, dir)) : driver.isDeployed(dir);
-}
-
-export function restartSteps(plan: Plan, open: readonly OpenConnections[], canRestart: boolean): readonly NextStep[] {
+export function restartSteps(open: readonly OpenConnections[], manager: Manager): readonly NextStep[] {
   const text = `to close them, restart ${[...new Set(open.flatMap(({ members }) => members))].join(', ')}`;
-  if (!canRestart) return [{ text: `${text}, one at a time` }];
-  if (runtimeFor(plan).driver.control === 'processes')
-    return [{ text, shell: `${command('down')} && ${command('up -d')}` }];
-  return [{ text, command: ['deploy', '--restart'] }];
+  if (manager === 'local') return [{ text, shell: `${command('down')} && ${command('up -d')}` }];
+  return manager === 'ssh' ? [{ text, command: ['deploy', '--restart'] }] : [{ text: `${text}, one at a time` }];
 }
 
 /** A warning for each kind, with the remedy. */
@@ -115,7 +108,7 @@ export async function openConnectionWarnings(
   open: readonly OpenConnections[],
 ): Promise<readonly string[]> {
   if (open.length === 0) return [];
-  const remedy = renderHint(restartSteps(plan, open, await canRestartMembers(plan, dir)));
+  const remedy = renderHint(restartSteps(open, await runtimeFor(plan).driver.manager(dir)));
   return [...describeOpenConnections(open).values()].map((what) => `${what}; ${remedy}`);
 }
 

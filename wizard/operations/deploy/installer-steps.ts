@@ -21,6 +21,6 @@ export async function stepAfterInstallers(
 ): Promise<string | undefined> {
   if (first?.joins === true && others.length === 0)
     return `if ${first.name} is still a learner, then promote it: ${command('member add', first.name, first.host)}`;
-  const isNew = !(await hasRun(dir)) && !(await runtime.driver.isDeployed(dir));
+  const isNew = !(await hasRun(dir)) && (await runtime.driver.manager(dir)) !== 'ssh';
   return isNew && !engine.readsInitialAccess ? `when all run: ${command('bootstrap')}` : undefined;
 }

@@ -20,7 +20,7 @@ async function readWrittenAccount({ plan, dir }: Workspace, { name }: Member): P
 
 async function isInstalled(workspace: Workspace): Promise<boolean> {
   const { dir, runtime } = workspace;
-  if (await runtime.driver.isDeployed(dir)) return true;
+  if ((await runtime.driver.manager(dir)) === 'ssh') return true;
   if ((await runtime.driver.foreignMembers(dir)).length > 0) return false;
   return (await observeLiveMembers(workspace)).serving.length > 0;
 }

@@ -85,7 +85,7 @@ export async function findUnpreparedMoves(workspace: Workspace, live?: LiveMembe
   if ((await countEditedMembers(workspace)) < 2) return [];
   const moves = await findMoves(workspace, live ?? (await observeLiveMembers(workspace)));
   if (moves.length < 2) return [];
-  const isManaged = await workspace.runtime.driver.isManaged(workspace.dir);
+  const isManaged = (await workspace.runtime.driver.manager(workspace.dir)) !== 'user';
   return (await mapConcurrent(moves, (move) => checkMove(workspace, move, isManaged))).flat();
 }
 

@@ -38,7 +38,7 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
   if (changedFields(plan, identity).length === 0) return identity;
   // Released versions wrote such edits to DIR, so the hosts know better.
-  if (await driver.isDeployed(dir)) return { ...identity, ...(await driver.installedAs?.(workspace)) };
+  if ((await driver.manager(dir)) === 'ssh') return { ...identity, ...(await driver.installedAs?.(workspace)) };
   // Another tool may take over the members that Quorate has not started.
   if (!workspace.runtime.layout.hasMemberFiles && run !== 'local') return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};

@@ -28,7 +28,8 @@ function hasOwnFinding({ kind, action, outcome, warning }: Change, health: Healt
       return action !== 'remove' || ifReadable(health.missingUsers)?.length !== 0;
     case 'member':
       if (warning !== undefined) return false;
-      if (ifReadable(health.files)?.startedBeforeMove || (health.awaitsTakeover && !health.isDeployed)) return true;
+      if (ifReadable(health.files)?.startedBeforeMove || (health.awaitsTakeover && health.manager !== 'ssh'))
+        return true;
       return report === undefined || !areOperational(report.members) || health.pendingOnHosts.length > 0;
     default:
       return false;

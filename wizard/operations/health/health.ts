@@ -6,7 +6,7 @@ import type { Finding } from '../../errors/finding.js';
 import type { Hint } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
-import type { PendingChange } from '../../runtime/runtime.js';
+import type { Manager, PendingChange } from '../../runtime/runtime.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { OpenConnections } from '../credentials/connections.js';
 import type { FileDrift } from './files.js';
@@ -52,8 +52,7 @@ export interface Health {
   readonly edits: Pick<PlannedApply, 'changes' | 'added' | 'live'> | Unreadable;
   readonly inventory: readonly InventoryEntry[];
   readonly services: ServiceStatus;
-  /** Whether `quorate deploy` has started members. */
-  readonly isDeployed: boolean;
+  readonly manager: Manager;
   /** Whether a files-only cluster is known to have run. */
   readonly hasRun?: boolean;
   /** Whether adopted members still run with their own units and files. */

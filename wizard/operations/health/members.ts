@@ -53,9 +53,9 @@ const repairWithoutSsh = (plan: Plan): Hint => [
   { text: 'a member stays down while its data is gone, as when its disk is not mounted' },
 ];
 
-function runningProblems({ plan, cluster, isDeployed, hasRun, awaitsTakeover }: Health): DoctorFinding[] {
+function runningProblems({ plan, cluster, manager, hasRun, awaitsTakeover }: Health): DoctorFinding[] {
   const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
-  const awaitsDeployment = !isDeployed && ['systemd', 'static-pod'].includes(plan.cluster.run);
+  const awaitsDeployment = manager !== 'ssh' && ['systemd', 'static-pod'].includes(plan.cluster.run);
   const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
   // Until all members of a new cluster run, none serves.
   const notRunning = `not installed yet${isFilesOnly(plan) ? ' on all hosts' : ''}, or not running`;

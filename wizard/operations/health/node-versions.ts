@@ -9,13 +9,13 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { type Health, ifReadable } from './health.js';
 
 /** Undefined where members don't run from a release. */
-function replacementHint({ plan, dir, isDeployed }: Health): Hint | undefined {
+function replacementHint({ plan, dir, manager }: Health): Hint | undefined {
   const { run, image } = plan.cluster;
   if (run === 'local' || run === 'external') return undefined;
   const { texts } = runtimeFor(plan);
   if (run === 'statefulset' || (run === 'static-pod' && image !== undefined))
     return `build an image with quorate program quorate.image.tar, push it under a new tag, and set cluster.image to that; then ${command('apply')}, and ${texts.deliver(dir)}`;
-  return isDeployed && !isFilesOnly(plan) ? [{ command: ['deploy'] }] : installerHint(dir);
+  return manager === 'ssh' && !isFilesOnly(plan) ? [{ command: ['deploy'] }] : installerHint(dir);
 }
 
 export function nodeVersionProblems(health: Health): DoctorFinding[] {

@@ -22,7 +22,6 @@ import type { Finding } from '../../errors/finding.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
 import { withAddressesInEffect } from '../../runtime/in-effect.js';
-import { runsOutsideDir } from '../../runtime/runtimes.js';
 import { hasMemberTree } from '../../runtime/written.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
@@ -71,6 +70,7 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     depth === 'full' ? examine(existing) : undefined,
   ]);
   signal.throwIfAborted();
+  const manager = await runtime.driver.manager(dir);
   return {
     plan,
     dir,
@@ -79,12 +79,12 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     edits,
     inventory,
     services,
-    isDeployed: await runtime.driver.isDeployed(dir),
+    manager,
     hasRun: await hasRun(dir),
     awaitsTakeover:
       runtime.driver.control === 'ssh'
         ? (await runtime.driver.foreignMembers(dir)).length > 0
-        : await runsOutsideDir(plan, dir),
+        : manager === 'adopted-local',
     pendingOnHosts: await runtime.driver.pendingChanges(dir),
     outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),
     missingUsers: await usersMissingFromPlan(plan, dir, now()).catch(asUnreadable),

@@ -53,7 +53,7 @@ async function observeRenewal(
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,
   responds: Promise<boolean>,
 ): Promise<ServiceStatus['renewal']> {
-  if (!(await runtimeFor(plan).driver.isDeployed(dir))) {
+  if ((await runtimeFor(plan).driver.manager(dir)) !== 'ssh') {
     if (!(await hasCopiedFiles(plan, dir, responds))) return undefined;
     if (isLongLived(plan)) return { scheduled: false, manual: true, needed: false };
     const problem = 'they are not renewed on the hosts automatically';

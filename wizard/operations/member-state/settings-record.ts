@@ -62,7 +62,7 @@ export const changesSettings = async (
 /** Call with DIR's lock, before its files are written. */
 export async function recordSettingsChanges(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, now } = workspace;
-  if (!runtime.layout.hasMemberFiles || (await runtime.driver.isManaged(dir))) return;
+  if (!runtime.layout.hasMemberFiles || (await runtime.driver.manager(dir)) !== 'user') return;
   const found = await mapConcurrent(plan.members, (member) => findSettingsChange(workspace, member));
   const changes = found.filter((change) => change !== undefined);
   if (changes.length === 0) return;

@@ -58,7 +58,7 @@ export const addMember = (workspace: Workspace, wanted: NewMember, options: Memb
 
 /** A member joins with the plan's member list, which etcd rejects unless it is the cluster's. */
 async function refuseUnfinishedRecovery({ plan, dir, signal, runtime }: Workspace, joining: string): Promise<void> {
-  if (!(await runtime.driver.isManaged(dir))) return;
+  if ((await runtime.driver.manager(dir)) === 'user') return;
   const { absent } = await withRootClient(plan, dir, (client) => compareMemberLists(client, plan, signal));
   const others = absent.filter((name) => name !== joining);
   if (others.length > 0)
@@ -80,7 +80,7 @@ async function startLearner(workspace: Workspace, member: Member, options: Membe
 /** Starts new members, and gives the others the member list and the revocations. */
 export async function deployMembershipChange(workspace: Workspace, { release }: MembershipOptions): Promise<void> {
   const { plan, dir, runtime } = workspace;
-  if (!(await runtime.driver.isManaged(dir))) return;
+  if ((await runtime.driver.manager(dir)) === 'user') return;
   if (
     await runtime.driver.confirmChange(
       workspace,

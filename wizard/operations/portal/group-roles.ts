@@ -17,7 +17,7 @@ export type GroupRolesUpload = 'uploaded' | 'skipped' | 'failed';
 export async function uploadGroupRoles(workspace: Workspace, isOutdated: boolean): Promise<GroupRolesUpload> {
   const { plan, report, dir } = workspace;
   const member = plan.members.find(({ name }) => name === plan.portal?.member);
-  if (member === undefined || !(await workspace.runtime.driver.isManaged(dir))) return 'skipped';
+  if (member === undefined || (await workspace.runtime.driver.manager(dir)) === 'user') return 'skipped';
   if (!isOutdated && (await isPortalRunning(plan, workspace))) return 'skipped';
   try {
     const { facts, phases } = await rollOut(workspace, { members: [member], scopes: new Set(['group-roles']) });

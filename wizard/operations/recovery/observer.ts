@@ -33,7 +33,7 @@ interface Inspection {
 
 export async function inspectMembers(workspace: Workspace, members: readonly Member[]): Promise<Inspection> {
   const { dir, runtime } = workspace;
-  if (!(await runtime.driver.isManaged(dir)))
+  if ((await runtime.driver.manager(dir)) === 'user')
     return {
       members: members.map((member) => ({ member, present: member, isRunning: false, state: 'unreachable' })),
       data: undefined,

@@ -22,5 +22,5 @@ export const replaceMember = (
       onlyNamed: true,
       findBackup: () => assert.fail('a replacement restores no backup'),
     });
-    return (await runtime.driver.isManaged(dir)) ? 'voter' : 'waits-for-start';
+    return (await runtime.driver.manager(dir)) !== 'user' ? 'voter' : 'waits-for-start';
   });

@@ -36,7 +36,7 @@ export async function restoreCluster(
   await checkMemberList(workspace);
   const isKubeadm = runtime.layout.kubeadmPki !== undefined;
   if (mayReplace && isKubeadm) await checkHosts(workspace);
-  const isDeployed = await runtime.driver.isDeployed(dir);
+  const isDeployed = (await runtime.driver.manager(dir)) === 'ssh';
   if (mayReplace && isDeployed) await changePlan(workspace, { edit: noEdit });
   const inherited = await findInheritedAuthorities(workspace, options.file);
 

@@ -14,7 +14,7 @@ export async function findUnfinishedRecovery(
   absent: readonly string[] = [],
 ): Promise<string | undefined> {
   const { plan, dir, signal, now } = workspace;
-  if (!(await runtimeFor(plan).driver.isManaged(dir))) return undefined;
+  if ((await runtimeFor(plan).driver.manager(dir)) === 'user') return undefined;
   const returned = await findResponders({ plan, dir, signal }, await readAbandonedHosts(plan, dir, now()));
   if (returned.length > 0)
     return `hosts that were given up are back, and serve clients: ${returned.map(({ member }) => member.host).join(', ')}`;

@@ -56,7 +56,7 @@ export async function waitForReload(
 export async function closeOldConnections(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, report } = workspace;
   if (engineFor(plan).closesRevokedConnections) return;
-  if ((await runtime.driver.isManaged(dir)) && (await restartMembers(workspace))) return;
+  if ((await runtime.driver.manager(dir)) !== 'user' && (await restartMembers(workspace))) return;
   report.say('warning: restart the members one at a time: etcd keeps connections that were opened with the old CA');
 }
 

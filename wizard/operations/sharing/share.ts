@@ -46,7 +46,7 @@ const digestOfDir = async (dir: string): Promise<string> => digestOf(await share
 
 async function hostsOf(session: Session, plan: Plan, isDeployment = false): Promise<SharedHosts | undefined> {
   const runtime = runtimeFor(plan);
-  return isDeployment || (await runtime.driver.isManaged(session.dir))
+  return isDeployment || (await runtime.driver.manager(session.dir)) !== 'user'
     ? runtime.driver.openSharedHosts?.(session)
     : undefined;
 }

@@ -29,7 +29,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     if (uploads.length > 0)
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  if (await runtime.driver.isManaged(dir)) await checkReachable(job);
+  if ((await runtime.driver.manager(dir)) !== 'user') await checkReachable(job);
   await checkCertificatesInUse(job);
 };
 
@@ -81,7 +81,7 @@ async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
     job,
     inUse.filter(({ member }) => !renewed.has(member)),
   );
-  if (!(await runtime.driver.isManaged(dir))) reportUndelivered(job, inUse);
+  if ((await runtime.driver.manager(dir)) === 'user') reportUndelivered(job, inUse);
 }
 
 /** Files that are delivered manually are reported at once, long before the served certificate is due. */

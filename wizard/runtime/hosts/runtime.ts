@@ -63,7 +63,7 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
     return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
   },
-  isManaged: isDeployed,
+  manager: async (dir) => ((await isDeployed(dir)) ? 'ssh' : 'user'),
   pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
   confirmChange: ({ confirm }, members) =>
     confirm(
@@ -109,7 +109,6 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     if (!(await isDeployed(session.dir))) return;
     await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
   },
-  isDeployed,
   async installedAs(session) {
     const { hosts } = await (await import('./generations.js')).identifyHosts({ ...session, plan, layout }, false);
     const found = hosts.find(({ installation }) => installation?.state === 'installed')?.installation;

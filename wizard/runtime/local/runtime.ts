@@ -75,6 +75,11 @@ function driverOf(plan: Plan): MemberDriver {
     return plan.members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
   }
 
+  async function startedMembers(dir: string): Promise<readonly string[]> {
+    const started = await mapConcurrent(plan.members, async ({ name }) => ((await wasMember(dir, name)) ? [name] : []));
+    return started.flat();
+  }
+
   return {
     control: 'processes',
     restartsBlindly: false,
@@ -85,7 +90,12 @@ function driverOf(plan: Plan): MemberDriver {
       await rejectIfCopyIsRunning(plan, dir);
       return run();
     },
-    isManaged: async () => true,
+    async manager(dir) {
+      // Logs and restores have to work with a damaged state.json, too.
+      if (!(await isAdopted(dir).catch(() => false))) return 'local';
+      const isUntouched = (await stoppedMembers(dir)).length > 0 && (await startedMembers(dir)).length === 0;
+      return isUntouched ? 'adopted-local' : 'local';
+    },
     pendingChanges: async () => [],
     confirmChange: async () => true,
     describeCrlCopies: async () => [],
@@ -93,12 +103,7 @@ function driverOf(plan: Plan): MemberDriver {
     openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
     stoppedMembers,
-    async startedMembers(dir) {
-      const started = await mapConcurrent(plan.members, async ({ name }) =>
-        (await wasMember(dir, name)) ? [name] : [],
-      );
-      return started.flat();
-    },
+    startedMembers,
     async forgetMembers(dir, names) {
       for (const name of names) {
         await forgetMember(dir, name);
@@ -140,7 +145,7 @@ function driverOf(plan: Plan): MemberDriver {
           if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
       },
     },
-    isDeployed: async () => false,
+
     async stopReason(dir, name) {
       const ended = await readStopReason(dir, name);
       return { ended, reason: stopReasonTexts[ended] };

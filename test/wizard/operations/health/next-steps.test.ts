@@ -33,7 +33,7 @@ const settled: Health = {
   edits: { changes: [], added: [], live: { serving: [], list: undefined } },
   inventory: [],
   services: {},
-  isDeployed: true,
+  manager: 'ssh',
   pendingOnHosts: [],
   outdatedControlPlane: [],
   missingUsers: [],
@@ -52,11 +52,11 @@ const pendingOnHosts = [{ member: 'm1', scope: 'settings' }] as const;
 
 const states: Record<string, readonly [state: Partial<Health>, codes: string[], tasks: string[]]> = {
   'a healthy cluster': [{}, [], []],
-  'a cluster that is not installed': [{ cluster: down, isDeployed: false }, ['not-deployed'], ['install the cluster']],
+  'a cluster that is not installed': [{ cluster: down, manager: 'user' }, ['not-deployed'], ['install the cluster']],
   'a cluster that has run without a deployment': [
     {
       cluster: down,
-      isDeployed: false,
+      manager: 'user',
       hasRun: true,
       plan: { ...settled.plan, cluster: { ...settled.plan.cluster, filesOnly: true } },
     },
@@ -123,7 +123,7 @@ for (const [run, isDeployed, nodeVersion, expected] of runtimes)
   test(`the advice on a member's Node.js ${nodeVersion}: ${run}${isDeployed ? ', over SSH' : ''}`, (t) => {
     const plan = { ...settled.plan, cluster: { name: 'demo', engine: 'included', run } } as const;
     const cluster = clusterWith({ quorateVersion: '0.5.0', ...(nodeVersion && { nodeVersion }) });
-    const problems = findProblems({ ...settled, plan, cluster, isDeployed }, new Date());
+    const problems = findProblems({ ...settled, plan, cluster, manager: isDeployed ? 'ssh' : 'user' }, new Date());
     const found = problems.filter(({ code }) => code.startsWith('node-'));
     t.regex(found.map(({ code, hint }) => `${code} ${hint}`).join(), expected);
     t.true(found.every(({ severity, advisory }) => severity === 'info' || advisory));

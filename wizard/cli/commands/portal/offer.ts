@@ -32,7 +32,7 @@ export async function offerToStartPortal(context: Context, plan: Plan, portal: P
   if (
     !(member === undefined
       ? (await resolveHost(host)).some(isOwnHost)
-      : await runtimeFor(plan).driver.isDeployed(context.dir))
+      : (await runtimeFor(plan).driver.manager(context.dir)) === 'ssh')
   )
     return;
   const action = member === undefined ? 'Start it on this machine' : `Install it on ${member}`;

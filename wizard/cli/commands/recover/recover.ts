@@ -31,7 +31,10 @@ export async function recoverCommand(context: Context, given: Options<'recover'>
   const { terminal, dir } = context;
   await refuseOnHost(context);
   const plan = await readPlan(context);
-  if ((given.backup ?? given.replace ?? given.drop) !== undefined && !(await runtimeFor(plan).driver.isManaged(dir)))
+  if (
+    (given.backup ?? given.replace ?? given.drop) !== undefined &&
+    (await runtimeFor(plan).driver.manager(dir)) === 'user'
+  )
     throw usageError(
       'Quorate has not started these members, so it can only repair a full store',
       restoreByHandSteps({ plan }),
@@ -83,7 +86,7 @@ export async function recoverWithReview(
       repairs.push(...(await repair(plan, { ...request, replacements: new Map(), restores: false })));
       await verify().catch(explainQuota);
     });
-  if (!dryRun && (await runtimeFor(plan).driver.isManaged(dir))) {
+  if (!dryRun && (await runtimeFor(plan).driver.manager(dir)) !== 'user') {
     // A repair is confirmed as a whole.
     const agreed = repairs.length === 0 ? workspace : { ...workspace, confirm: async () => true };
     if (repairs.length > 0) await resumePortal(workspace);

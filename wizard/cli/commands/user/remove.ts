@@ -17,7 +17,7 @@ import { removeUser, requireRemovableName, type UserRemoval } from '../../../ope
 import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
-import { runsOutsideDir, runtimeFor } from '../../../runtime/runtimes.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
@@ -69,7 +69,7 @@ async function review(
   const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
   if (!isKnown && certificates === 0)
     report.say(`${name} is not in the plan and has no valid certificate; checking the store`);
-  const canRestart = runtime.driver.control === 'processes' && !(await runsOutsideDir(plan, context.dir));
+  const canRestart = (await runtime.driver.manager(context.dir)) === 'local';
   if (!engine.closesRevokedConnections && canRestart)
     report.say(`to close the open watches of ${name}, this restarts the members one at a time`);
   const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
@@ -139,7 +139,7 @@ async function lines(
 ): Promise<string[]> {
   return [
     ...(await describeCrlDistribution(plan, dir, { listed, delivered })),
-    store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).driver.isDeployed(dir)) : '',
+    store === 'removed' ? removedWords(name, watchesEnded, (await runtimeFor(plan).driver.manager(dir)) === 'ssh') : '',
     stillWorks.some(({ kind }) => kind === 'password')
       ? `the password of ${name} works until the store is reached`
       : '',

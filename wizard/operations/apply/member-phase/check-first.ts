@@ -51,6 +51,6 @@ export async function checkHostsFirst(
   } catch (error) {
     // Removed users have to be revoked even while SSH fails.
     const isUnreachable = error instanceof WizardError && error.code === 'host-failed';
-    if (!isUnreachable || !(await runtime.driver.isDeployed(dir))) throw error;
+    if (!isUnreachable || (await runtime.driver.manager(dir)) !== 'ssh') throw error;
   }
 }

@@ -66,7 +66,7 @@ async function previewRollout(
 export const hostMembers: MemberPhase = {
   async list(workspace, { live, added, steps, depth, release = {} }) {
     const { plan, dir, runtime } = workspace;
-    if (!(await runtime.driver.isDeployed(dir))) {
+    if ((await runtime.driver.manager(dir)) !== 'ssh') {
       const install = (member: Member): Change => ({
         ...joinChange(member),
         effect: 'is installed there as root, and started',
@@ -91,7 +91,8 @@ export const hostMembers: MemberPhase = {
 
   async check(workspace, release) {
     const { plan, dir, runtime } = workspace;
-    if (!(await runtime.driver.isDeployed(dir))) await checkHostsFirst(workspace, { members: plan.members, release });
+    if ((await runtime.driver.manager(dir)) !== 'ssh')
+      await checkHostsFirst(workspace, { members: plan.members, release });
   },
 
   async apply(workspace, release) {

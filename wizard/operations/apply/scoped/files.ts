@@ -50,7 +50,7 @@ export async function applyWholePlan(
 
 /** A plan that lacks both users and members of the running cluster is an old revision, and a revocation is permanent. */
 async function refuseOldPlan(workspace: Workspace): Promise<void> {
-  if (!(await workspace.runtime.driver.isManaged(workspace.dir))) return;
+  if ((await workspace.runtime.driver.manager(workspace.dir)) === 'user') return;
   const live = await observeLiveMembers(workspace);
   if (live.list !== undefined) throwRefusals(await findMissingMembers(workspace, live));
 }
@@ -67,7 +67,7 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
   const steps = await applyWholePlan(workspace, options);
   report.done(steps.length === 0 ? `no file in ${dir} needs a change` : `made ${formatChangeCount(steps)} in ${dir}`);
   const install = runtime.texts.deliver(dir);
-  if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
+  if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
     report.sayOnce(`to install the changed files: ${install}`);
   const users = await reconcileUsersAndReport(workspace, { updatesPortal: true });
   if (users.unknownBlocked.length > 0)
