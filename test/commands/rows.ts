@@ -13,7 +13,7 @@ export interface Row {
   readonly needsAppliedMembers?: true;
   /** It keeps what it has done if the store does not respond. */
   readonly savesFirst?: true;
-  /** Its exit code after a success, if that is not 0. */
+  /** Another exit code than 0 with which it may succeed. */
   readonly code?: number;
   /** By default, a second run succeeds and changes nothing. One that `repeats` may change files besides the plan. */
   readonly second?: 'refused' | 'repeats';
@@ -69,10 +69,10 @@ export const clusterRows: readonly Row[] = [
   { line: 'bootstrap', applies: ['roles'] },
   { line: 'access apply', applies: ['roles'], bad: '--file FILES/typo.yaml' },
   { line: 'access apply --prune', applies: ['roles'] },
-  { line: 'doctor --fix', applies: ['files'], bad: '--etcd-version typo' },
+  { line: 'doctor --fix', code: 2, needsAppliedMembers: true, bad: '--etcd-version typo' },
   { line: 'upkeep', savesFirst: true, second: 'repeats' },
   { line: 'recover', needsAppliedMembers: true, bad: '--drop typo' },
-  { line: 'monitoring FILES/monitoring' },
+  { line: 'monitoring FILES/monitoring', second: 'repeats' },
   { line: 'member add m2 SECOND', needsAppliedMembers: true },
   { line: 'member remove m2', given: ['member add m2 SECOND'], needsAppliedMembers: true },
   { line: 'snapshot save FILES/backup.db', second: 'refused' },

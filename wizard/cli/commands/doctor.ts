@@ -18,7 +18,7 @@ import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { changePlan } from '../../operations/change-plan.js';
-import { reviewEdits } from '../../operations/edits/lockouts.js';
+import { refusePendingMoves } from '../../operations/edits/moves.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { findProblems } from '../../operations/health/problems.js';
@@ -54,7 +54,10 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
     // Keeps files of earlier plans: --fix must not remove anything.
-    await changePlan({ ...context, planView: 'edited' }, { edit: noEdit, keepSurplus: true, prepare: reviewEdits });
+    await changePlan(
+      { ...context, planView: 'edited' },
+      { edit: noEdit, keepSurplus: true, prepare: refusePendingMoves },
+    );
     found = await examine(context, given);
   }
   const report = toDoctorReport(found);
