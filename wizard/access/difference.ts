@@ -8,9 +8,8 @@ import {
   unionPermissions,
 } from '../client/permissions.js';
 import type { Reporter } from '../dir/session.js';
-import { formatNames } from '../operations/credentials/reconcile-report.js';
 import { formatEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
-import { quoteIfNeeded } from '../util/format.js';
+import { formatNames, quoteIfNeeded } from '../util/format.js';
 import type { AccessDifference } from './access-difference.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';

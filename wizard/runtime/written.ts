@@ -5,9 +5,9 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { listFolder, pathExists, readText, readTextIfPresent } from '#pki';
 import { memberFiles, memberFolder, memberTree } from '../dir/layout.js';
-import { parseEnvironmentFile } from '../doctor/settings/sources/systemd-syntax.js';
 import { hostOfUrl, httpsPortOf } from '../plan/address.js';
 import type { EngineName, Member, RunMode } from '../plan/plan.js';
+import { parseEnvironmentFile } from '../util/systemd-syntax.js';
 
 export interface WrittenMember {
   readonly run: RunMode;

@@ -47,3 +47,10 @@ export const pluralize = (count: number, one: string, many = `${one}s`): string 
 
 /** `2026-03-02 09:14`, in UTC. @param time in ISO 8601 */
 export const formatTimestamp = (time: string): string => time.slice(0, 16).replace('T', ' ');
+
+const maxNamesShown = 20;
+
+export function formatNames(names: readonly string[]): string {
+  const more = names.length > maxNamesShown ? ` and ${names.length - maxNamesShown} more` : '';
+  return names.slice(0, maxNamesShown).map(quoteIfNeeded).join(', ') + more;
+}

@@ -1,6 +1,6 @@
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
-import { formatNames } from '../../operations/credentials/reconcile-report.js';
+import { formatNames } from '../../util/format.js';
 import type { Context, GlobalOptions } from '../command.js';
 import { confirmChange } from '../prompts/ask.js';
 

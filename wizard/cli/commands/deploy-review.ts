@@ -3,12 +3,12 @@
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import type { RolloutPreview } from '../../operations/apply/member-phase/check-first.js';
-import { formatNames } from '../../operations/credentials/reconcile-report.js';
 import { describeDowngrades } from '../../operations/deploy/deploy.js';
 import type { Member } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
 import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
+import { formatNames } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { confirmChange } from '../prompts/ask.js';

@@ -4,9 +4,10 @@
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { endCredentials } from './end.js';
-import { formatNames, printRevokedUsers } from './reconcile-report.js';
+import { printRevokedUsers } from './reconcile-report.js';
 import { reportWhatStillWorks } from './report.js';
 
 const describeMissing = (names: readonly string[]): string =>

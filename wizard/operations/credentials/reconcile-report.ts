@@ -3,7 +3,7 @@ import { withLock } from '../../dir/lock.js';
 import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
-import { pluralize, quoteIfNeeded } from '../../util/format.js';
+import { formatNames, pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { describeCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';
@@ -13,13 +13,6 @@ import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
 // User maintenance steps that several commands run, with their output.
-
-const maxShown = 20;
-
-export function formatNames(names: readonly string[]): string {
-  const more = names.length > maxShown ? ` and ${names.length - maxShown} more` : '';
-  return names.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
-}
 
 interface ReconcileOptions {
   /** Whether to upload the roles of groups to a portal that lacks them. */

@@ -1,13 +1,13 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
 import { quorateOnlyFlags } from '../../../engine/etcd-flags.js';
+import { parseEnvironmentFile } from '../../../util/systemd-syntax.js';
 import { findLaunchesInScript } from './command.js';
 import { findLaunchesInCompose } from './compose.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import type { SourceFormat } from './format.js';
 import { type LaunchContext, type ProcessLaunch, withUnresolvedInput, withVariables } from './launch.js';
 import { findLaunchesInManifest } from './manifest.js';
-import { parseEnvironmentFile } from './systemd-syntax.js';
 import { findLaunchesInUnit, readEnvironmentFile } from './unit.js';
 
 const contextOf = ({ name, path, gaps }: SourceFile): LaunchContext => ({

@@ -3,6 +3,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { isReadDenied } from '../../../util/file-access.js';
+import { parseEnvironmentFile, splitWords, unitLines } from '../../../util/systemd-syntax.js';
 import { doctorErrorFinding, doctorWarningFinding } from '../../finding.js';
 import { isResolved, placeholderMarker, unresolvedMarker } from '../values.js';
 import { findLaunchesInCommand } from './command.js';
@@ -14,7 +15,6 @@ import {
   withUnresolvedInput,
   withVariables,
 } from './launch.js';
-import { parseEnvironmentFile, splitWords, unitLines } from './systemd-syntax.js';
 import { readUnitAccount } from './unit-account.js';
 
 /** Where systemd looks for units, the lowest priority first. */
