@@ -197,12 +197,17 @@ async function checkMemberSettings({ plan, dir, scope }: CheckOptions): Promise<
   await runtimeFor(plan).driver.checkSettings?.(dir);
 }
 
-/** Runs only the checks of `applyArtifacts`, which then does not ask for the passphrase again. Needs DIR's lock. */
-export async function checkArtifacts(options: CheckOptions): Promise<void> {
+/**
+ * Runs only the checks of `applyArtifacts`, which then does not ask for the passphrase again. Needs DIR's lock.
+ * @param newCsr the path of a request that will be replaced before then
+ */
+export async function checkArtifacts(options: CheckOptions, newCsr?: string): Promise<void> {
   const { plan, dir, now } = options;
   await finishCaSwap(dir);
   await checkMemberSettings(options);
-  const steps = await stepsFor(await artifactsOf(plan, dir, options), dir, now());
+  const artifacts = await artifactsOf(plan, dir, options);
+  const settled = artifacts.filter((each) => !('csrPath' in each && each.csrPath === newCsr));
+  const steps = await stepsFor(settled, dir, now());
   const run = new ArtifactRunContext(options);
   await prepare(options, run, steps).finally(() => run.close());
 }

@@ -15,6 +15,8 @@ export interface PlanChange extends FileOptions {
   readonly explain?: Explain;
   /** Runs after the checks, for what has to precede the plan, such as a revocation. It may still refuse. */
   readonly prepare?: ((next: Workspace) => Promise<unknown>) | undefined;
+  /** The path in DIR of a certificate signing request that `prepare` writes. The caller has checked it. */
+  readonly newCsr?: string | undefined;
 }
 
 /**
@@ -22,14 +24,17 @@ export interface PlanChange extends FileOptions {
  * @returns the workspace with the new plan
  * @throws WizardError `answer-refused`, `plan-refused`, `busy` · PkiError
  */
-export function changePlan(session: Session, { edit, explain, prepare, ...files }: PlanChange): Promise<Workspace> {
+export function changePlan(
+  session: Session,
+  { edit, explain, prepare, newCsr, ...files }: PlanChange,
+): Promise<Workspace> {
   const { dir, signal, now } = session;
   return withLock(dir, { signal }, async () => {
     const { before, plan, text } = await draftPlan(session, edit, explain);
     const next = openWorkspace(session, files.scope === undefined ? plan : await viewPlan(session, plan));
     if (files.scope === undefined) throwRefusals(await findRefusedEdits(next));
     if (text !== undefined && !files.scope?.endsAccess) await requireIssuable(dir, before, plan, now());
-    await checkArtifacts({ ...next, ...files });
+    await checkArtifacts({ ...next, ...files }, newCsr);
     await prepare?.(next);
     // The file may have been edited while a passphrase was asked for, so the edit is applied again.
     await editPlan(dir, edit);

@@ -1,4 +1,6 @@
 import type { LedgerEntry } from '#pki';
+import { unlockCa } from '../../dir/authority.js';
+import { kitFiles } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan, User } from '../../plan/plan.js';
@@ -55,10 +57,12 @@ export async function addUsers(
   const decision = decideNewUsers(state, request, names, { ...(placeCsr && { key: 'elsewhere' }), ...login });
   const result = await commitAccess(workspace, decision, {
     admits: true,
+    newCsr: placeCsr && kitFiles(request.name).csr,
     passwords: new Map(typeof password === 'string' ? [[request.name, password]] : []),
     async prepare(next) {
       requireUsableApplications(next.plan, names);
       for (const name of names) if (!placeCsr && state.facts.plan?.users.has(name)) await refuseRevokedKit(dir, name);
+      if (placeCsr) await unlockCa(workspace);
       await revokeAccessOfReusedNames(workspace, names, 'portal');
       await placeCsr?.();
     },

@@ -23,7 +23,6 @@ import {
   subjectValues,
 } from '#pki';
 import { readStoredCsr } from '../../artifacts/kinds/certificate.js';
-import { unlockCa } from '../../dir/authority.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
@@ -71,7 +70,7 @@ export async function approveCsr(workspace: Workspace, { csr, ...access }: Appro
   const compromised = await requireRevocationRecords(dir);
   refuseCompromisedKey(compromised, csr.publicKey, name);
   await checkEarlierRequest(dir, name, csr, compromised);
-  const added = await addUsers(workspace, { name, ...access }, { placeCsr: () => placeRequest(workspace, name, csr) });
+  const added = await addUsers(workspace, { name, ...access }, { placeCsr: () => placeRequest(dir, name, csr) });
   return { ...added, name, ...fingerprintsOf({ publicKey: await requireCertifiedKey(dir, name, csr) }) };
 }
 
@@ -158,9 +157,7 @@ async function checkEarlierRequest(
   throw new PkiError('file-exists', `another request of ${name} was approved before: ${path}`, { path, hint });
 }
 
-async function placeRequest(workspace: Workspace, name: string, csr: CertificateRequest): Promise<void> {
-  const { dir } = workspace;
-  await unlockCa(workspace);
+async function placeRequest(dir: string, name: string, csr: CertificateRequest): Promise<void> {
   beginWork();
   const path = join(dir, kitFiles(name).csr);
   await ensureFolder(join(dir, kitFolder(name)));

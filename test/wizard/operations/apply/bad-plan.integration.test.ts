@@ -30,7 +30,7 @@ for (const [title, content, said] of unusable) {
     const { code, stdout, stderr } = await quorate(['up', '--dir', dir]);
     t.deepEqual([code, stdout], [1, '']);
     t.regex(stderr, said);
-    t.regex(stderr, /\nerror: \d+ mistakes? in .*quorate\.yaml\nhint: fix the file/);
+    t.regex(stderr, /\nerror: \d+ mistakes? in .*quorate\.yaml; nothing was changed\nhint: fix the file/);
     t.deepEqual(readdirSync(dir), ['quorate.yaml']);
     t.deepEqual(readFileSync(path), Buffer.from(content));
   });

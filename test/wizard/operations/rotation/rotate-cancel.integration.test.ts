@@ -18,7 +18,10 @@ test('a rotation is cancelled once no certificate outside the plan depends on th
   t.regex((await exits(t, cluster, 0, 'cert', 'list')).stdout, /quorate-rotation-probe/);
   const during = copyKit(cluster, 'app');
   await exits(t, cluster, 0, 'cert', 'issue', 'metrics-client', 'scraper', '--out', cluster.at('..'));
-  t.regex((await exits(t, cluster, 1, ...cancel)).stderr, /have certificates of the new CA: scraper\n/);
+  t.regex(
+    (await exits(t, cluster, 1, ...cancel)).stderr,
+    /have certificates of the new CA: scraper; nothing was changed\n/,
+  );
   await exits(t, cluster, 0, 'cert', 'revoke', 'scraper', '--yes');
   t.regex((await exits(t, cluster, 2, ...rotateCa, '--cancel')).stderr, /handed out since .* stop working/);
 

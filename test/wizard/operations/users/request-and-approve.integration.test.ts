@@ -99,7 +99,7 @@ test('user approve rejects an invalid request with the reason, and changes nothi
     [
       'app',
       'writer',
-      /is for app, who already has a key and a certificate in users\/app\nhint: if app will keep the key/,
+      /is for app, who already has a key and a certificate in users\/app; nothing was changed\nhint: if app will keep the key/,
     ],
     ['APP', 'writer', /"APP" is already the name of access\.users\[0\]/],
     ['арр', 'writer', /"арр" looks like the name of access\.users\[0\]/],

@@ -43,7 +43,7 @@ for (const engine of enginesOr('etcd')) {
     const mistakes = {
       'role revoke shop --read /shop/secret/': /would still have read prefix \/shop\//,
       'role revoke shop --read /shop':
-        /would still have read prefix \/shop\/.*\nhint: it has no permission for exactly/,
+        /would still have read prefix \/shop\/.*\nhint: a permission is revoked only by its exact prefix/,
       'user add dba --role read-only': /quorate role add read-only --preset read-only/,
       'role add shop --read /other/': /already has the role shop/,
       'role add root --read /a/': /root is built in/,
