@@ -66,5 +66,3 @@ export const remoteHostPort = (socket: Remote): string => hostPort(remoteAddress
 
 /** Whether the host is 0.0.0.0 or [::], which can be listened on but not connected to. */
 export const isUnspecified = (host: string): boolean => host === '0.0.0.0' || /^[0:]+$/.test(host);
-
-export const isLoopback = (host: string): boolean => host === 'localhost' || host === '::1' || host.startsWith('127.');

@@ -416,10 +416,11 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
       { hosts: ['db1'], set: ['cluster.ssh.key=my key', `Environment="A=it's b"`] },
       { cluster: { ssh: { key: resolve('my key') }, systemd: { Service: { Environment: `"A=it's b"` } } } },
     ),
+    writes(`${filesOnly} --set cluster.pod.labels.a=b`, [], [/^(?!.*Changed)/s, /cluster.pod: has no effect/]),
     writes(
-      `${filesOnly} --set cluster.pod.labels.a=b`,
+      `${filesOnly} --set cluster.settings.log-level=debug cluster.settings.log-level=warn`,
       [],
-      [/Changed\W+cluster.pod.labels.a=b/, /cluster.pod: has no effect/],
+      [/^(?!.*debug).*log-level\W+warn/s],
     ),
     rejects(`${filesOnly} --set pki.certdays=9`, /did you mean pki.certDays\?/),
     rejects(`${filesOnly} --set pki.certDays=soon`, /pki.certDays: must be a number/),

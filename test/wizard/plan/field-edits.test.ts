@@ -45,6 +45,7 @@ const refusals: Readonly<Record<string, string>> = {
   'pki.xyzzy=1': 'pki has the fields keyType, ',
   'members[999999999999].host=a': 'it has m1, m2, m3',
   'members.m4.host=a': 'members has no entry "m4"',
+  'access.users=[],access.users[*].longLived=true': 'access.users has no entry',
   'pki.certDays': 'is not PATH=VALUE',
   'pki..certDays=1': 'is not a valid path',
   'members=[': 'is not valid YAML',

@@ -100,7 +100,10 @@ test('answers that differ from the plan of a DIR are not written over it', async
     systemdPlan.replace('10.0.0.1', '10.0.0.2'),
   );
   t.is(code, 1);
-  t.regex(stderr, /already exists and differs from the answers on stdin\nhint: choose another --dir/);
+  t.regex(
+    stderr,
+    /already exists and differs from the answers on stdin; nothing was changed\nhint: choose another --dir/,
+  );
   t.is(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), systemdPlan);
 });
 

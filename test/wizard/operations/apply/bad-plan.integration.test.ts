@@ -19,6 +19,7 @@ const unusable: readonly (readonly [title: string, content: string | Uint8Array,
     good.replace('demo', '7').replace('[{', '{ a: [{').replace('}]', '}] }'),
     /:2:12: cluster\.name: must be text, not 7\n/,
   ],
+  ['that is too large', good + '# comment\n'.repeat(420_000), /is larger than 4 MB/],
   ['that is empty', '', /:1:1: is empty\nhint: a plan needs version/],
 ];
 
