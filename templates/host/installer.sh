@@ -163,7 +163,7 @@ install_release() {
     echo "installing the release $release"
     send upload_release release "$release"
     host test_release "$release" || refuse "the new release does not run on this host" \
-      "install what it lacks. For another processor, write the script with --etcd FILE, or with --program and a file of quorate program --arch"
+      "install what it lacks. For another processor, write the script with --arch"
   fi
   if has "data .*" && has "program ..*"; then host switch_release "$release" upgrade; else host switch_release "$release" first; fi
   restart=true

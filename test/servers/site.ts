@@ -87,6 +87,6 @@ export const stateOf = (server: Server): Promise<string> =>
 
 /** Asserts that `doctor` has found no problem but the age of this machine's Node.js, which servers get without a network. */
 export function assertNoProblems(t: ExecutionContext, output: string): void {
-  const outdated = output.match(/on\s+the\s+outdated\s+Node\.js/g)?.length;
+  const outdated = output.match(/on\s+(the\s+outdated\s+Node\.js|Node\.js\s+\S+\s+whose)/g)?.length;
   t.regex(output, outdated === undefined ? /^no problems found/m : new RegExp(`^0 errors, ${outdated} warning`, 'm'));
 }

@@ -5,6 +5,7 @@ import { machine } from 'node:os';
 import { basename } from 'node:path';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { usageError } from '../errors/usage.js';
 import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
 import {
   type DownloadOptions,
@@ -15,7 +16,13 @@ import {
   UnavailableError,
 } from './downloads.js';
 import { readElfArchitecture } from './elf.js';
-import { defaultNodeVersion, isOutdatedNode, satisfiesNode, wantedNodeVersion } from './node-versions.js';
+import {
+  defaultNodeVersion,
+  describeUnpatchedNode,
+  isKnownPatchedNode,
+  satisfiesNode,
+  wantedNodeVersion,
+} from './node-versions.js';
 import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
 import {
   externalPackageNames,
@@ -30,6 +37,13 @@ import { readArchive, type TarEntry } from './tar.js';
 
 /** Node.js's names of the processors that releases can be built for, by those of `uname -m`. */
 export const cpuNames: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
+
+/** @param given the value of `--arch` @returns its name in `uname -m` @throws WizardError `usage` */
+export function parseArchitecture(given: string): string {
+  const [found] = Object.entries(cpuNames).find((names) => names.includes(given === 'amd64' ? 'x64' : given)) ?? [];
+  if (found === undefined) throw usageError(`--arch ${given}: unknown processor`, 'use x64 or arm64');
+  return found;
+}
 
 /** As `uname -m` prints it on Linux: macOS says arm64. */
 export const ownArchitecture = (): string => (machine() === 'arm64' ? 'aarch64' : machine());
@@ -49,8 +63,8 @@ export interface PlatformOptions extends DownloadOptions {
 const optionalResponseMs = 5_000;
 
 /**
- * The Node.js that is named; or the running one, if it fits and is recent; or else an official one. If that can't be
- * fetched, an older running one is used with a warning.
+ * The Node.js that is named; or the running one, if it fits and is patched; or else an official one. If that can't be
+ * fetched, the running one is used with a warning.
  * @throws WizardError `engine-missing`
  */
 export async function choosePlatform(options: PlatformOptions): Promise<Platform> {
@@ -70,7 +84,8 @@ export async function choosePlatform(options: PlatformOptions): Promise<Platform
 }
 
 export function warnOfOutdatedNode(version: string, { warn }: Pick<PlatformOptions, 'warn'>): void {
-  if (isOutdatedNode(version)) warn(`the release has the outdated Node.js ${version}; use ${defaultNodeVersion}`);
+  if (version === 'unknown' || isKnownPatchedNode(version)) return;
+  warn(`the release has ${describeUnpatchedNode(version)}; use ${defaultNodeVersion}`);
 }
 
 async function namedPlatform(node: string, options: PlatformOptions): Promise<Platform> {

@@ -71,13 +71,12 @@ const releases: Readonly<Record<Plan['cluster']['engine'], ReleaseSteps>> = {
   included: {
     release:
       'Each installer contains this version of Quorate and a Node.js runtime. If the hosts have another CPU architecture than\n' +
-      'this machine, first run `quorate program quorate.tar.gz --arch arm64` (or `x64`). Then add `--program quorate.tar.gz`\n' +
-      'whenever you write installers.',
+      'this machine, add `--arch arm64` (or `x64`) whenever you write installers.',
     firstOptions: [],
   },
   etcd: {
     release:
-      "`--etcd` downloads that version of etcd for this machine's CPU architecture, and puts it into the installers. It also\n" +
+      "`--etcd` downloads that version of etcd for this machine's CPU architecture, or that of `--arch`, into the installers. It also\n" +
       'takes the path of a release archive or a binary. Without `--etcd`, each host keeps the etcd that it has.\n' +
       'To have all future installers contain etcd without this option, set `cluster.etcdVersion` in the plan.',
     firstOptions: ['--etcd', defaultEtcdVersion],
@@ -89,7 +88,7 @@ function releaseSteps(plan: Plan): ReleaseSteps {
   if (planned === undefined) return releases[plan.cluster.engine];
   const release =
     `Each installer contains etcd ${planned}, the plan's \`cluster.etcdVersion\`, downloaded for this machine's CPU architecture.\n` +
-    "For another architecture, or without internet access, pass etcd's release archive with `--etcd FILE` each time.";
+    "For another, add `--arch arm64` (or `x64`). Without internet access, pass etcd's release archive with `--etcd FILE` each time.";
   return { release, firstOptions: [] };
 }
 

@@ -12,8 +12,8 @@ import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { writeNodeMirror } from './node-mirror.js';
 
-/** Newer than any Node.js that runs this test. */
-const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '98.1.0' };
+/** Newer than any Node.js 24 that runs this test. */
+const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '24.999.0' };
 
 /** A request for a host that has `patched`, with a mirror that has its Node.js unless `respond` is given. */
 async function setUp(t: ExecutionContext, respond?: RequestListener) {
@@ -59,7 +59,7 @@ test.serial("a silent mirror is asked once, and this machine's Node.js stands in
   const { request, requested, warnings } = await setUp(t, () => {});
   for (const build of [includedRelease, includedImage]) t.is((await build(request)).nodeVersion, process.versions.node);
   t.is(requested.length, 1);
-  t.regex(warnings.join('\n'), /without Node\.js 98\.1\.0.*no response within 5 s.*--node FILE/);
+  t.regex(warnings.join('\n'), /without Node\.js 24\.999\.0.*no response within 5 s.*--node FILE/);
 });
 
 test.serial('a download that breaks off is not kept, and is an error if its version was named', async (t) => {
@@ -74,7 +74,7 @@ test.serial('a download that breaks off is not kept, and is an error if its vers
 
 test.serial("a Node.js with a wrong checksum is an error, although this machine's could stand in", async (t) => {
   const { folder, request, cache } = await setUp(t);
-  appendFileSync(join(folder, `v98.1.0/node-v98.1.0-linux-${process.arch}.tar.gz`), 'changed');
+  appendFileSync(join(folder, `v24.999.0/node-v24.999.0-linux-${process.arch}.tar.gz`), 'changed');
   await t.throwsAsync(choosePlatform(request), { message: /does not have the checksum/ });
   t.deepEqual(readdirSync(cache), []);
 });

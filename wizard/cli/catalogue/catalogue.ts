@@ -132,6 +132,7 @@ const catalogue = {
       ...releaseOptions,
       '--allow-downgrade': 'with --yes: also switch to an older version',
       '--script <folder>': 'for hosts without ssh: write one script for each, to run there as root',
+      '--arch <cpu>': "with --script: the hosts' processor, x64 or arm64; by default that of this machine",
       '--restart': 'rolling restart of all members',
       '--restore': 'replace the data of all members with the output of quorate snapshot restore',
       '--remove': 'stop the members and uninstall them; their data is deleted only after a confirmation',

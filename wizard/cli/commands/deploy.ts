@@ -11,6 +11,7 @@ import {
   recoverRevocationsFromCrl,
   recoverRevocationsFromHosts,
 } from '../../operations/deploy/recover.js';
+import { parseArchitecture } from '../../packaging/platform.js';
 import type { Member } from '../../plan/plan.js';
 import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
@@ -85,12 +86,15 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     },
   };
   if (given.script === undefined) return deployPlan(workspace, options);
-  return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members);
+  const architecture = given.arch === undefined ? undefined : parseArchitecture(given.arch);
+  return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, architecture);
 }
 
 function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
   const isGiven = (name: keyof Options<'deploy'>): boolean => given[name] !== undefined;
   const actions = ['remove', 'script', 'restore', 'restart', 'etcd', 'program', 'node', 'replaceCa'] as const;
+  if (isGiven('arch') && !isGiven('script'))
+    throw usageError('--arch needs --script', 'over SSH, each host gets the release for its own processor');
   if (isGiven('crl') && !isGiven('recover')) throw usageError('--crl needs --recover');
   if (isGiven('recover') && (!isAll || ([...actions, 'dryRun', 'certificates'] as const).some(isGiven)))
     throw usageError('--recover changes no member, and takes no members or other actions', [
@@ -143,13 +147,10 @@ async function writeScripts(
   given: Options<'deploy'>,
   workspace: Workspace,
   members: readonly Member[],
+  architecture: string | undefined,
 ): Promise<void> {
-  for (const path of await writeInstallers(
-    workspace,
-    members,
-    resolve(String(given.script)),
-    parseReleaseOptions(given),
-  ))
+  const folder = resolve(String(given.script));
+  for (const path of await writeInstallers(workspace, members, folder, parseReleaseOptions(given), architecture))
     terminal.result(terminal.path(path));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
   terminal.say('with --dry-run, an installer only prints what it would change');

@@ -6,7 +6,7 @@ import type { Platform } from '../../packaging/contents.js';
 import { buildDebianPackage } from '../../packaging/debian.js';
 import { buildContainerImage, chooseImagePlatform } from '../../packaging/image.js';
 import { withTokenSupport } from '../../packaging/own-platform.js';
-import { choosePlatform, cpuNames } from '../../packaging/platform.js';
+import { choosePlatform, parseArchitecture } from '../../packaging/platform.js';
 import { formatMegabytes } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -38,13 +38,6 @@ function formOf(file: string): Form {
   if (found !== undefined) return found;
   const hint = 'use .tar.gz for any Linux host, .deb for Debian and Ubuntu, .image.tar for a container image';
   throw usageError(`can't determine the output format from the name ${basename(file)}`, hint);
-}
-
-/** @returns its name in `uname -m` @throws WizardError `usage` */
-function parseArchitecture(given: string): string {
-  const [found] = Object.entries(cpuNames).find((names) => names.includes(given === 'amd64' ? 'x64' : given)) ?? [];
-  if (found === undefined) throw usageError(`--arch ${given}: unknown processor`, 'use x64 or arm64');
-  return found;
 }
 
 /** `quorate program` */

@@ -6,7 +6,7 @@ import { withLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import type { ReleaseOptions } from '../../packaging/release.js';
+import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
 import {
   blockedSteps,
@@ -133,21 +133,42 @@ export function removeFromHosts(
   });
 }
 
-/** Writes an installer for each member, for hosts without SSH. @returns their paths */
+/** @throws WizardError `usage` if a file that was named is for another processor than the rest */
+function requireArchitecture(release: Release | undefined, wanted: string | undefined): void {
+  if (release?.architecture === undefined || wanted === undefined || release.architecture === wanted) return;
+  throw usageError(
+    `the release ${release.version} is for ${release.architecture}, not for ${wanted}`,
+    '--arch and the files of --etcd, --program and --node have to agree',
+  );
+}
+
+/**
+ * Writes an installer for each member, for hosts without SSH.
+ * @param wanted the hosts' architecture; by default that of a file in `options`, or else of this machine
+ * @returns their paths
+ */
 export async function writeInstallers(
   workspace: Workspace,
   members: readonly Member[],
   folder: string,
   options: ReleaseOptions,
+  wanted?: string,
 ): Promise<readonly string[]> {
   const { plan, dir, runtime } = workspace;
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
   const layout = runtime.layout.hostLayout();
-  const request = { ...options, architecture: undefined, ...releaseCallbacks(workspace) };
+  const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace) };
   const release = await layout.release(request);
-  const toolsRelease = await layout.toolsRelease?.(request);
+  requireArchitecture(release, wanted);
+  const chosen = release?.architecture ?? wanted;
+  const toolsRelease = await layout.toolsRelease?.({ ...request, architecture: chosen });
+  requireArchitecture(toolsRelease, chosen);
+  const architecture = release?.architecture ?? toolsRelease?.architecture;
+  if (architecture !== undefined)
+    workspace.report.say(`the installers are for Linux on ${architecture}; --arch chooses another processor`);
+  else if (wanted !== undefined) workspace.report.warn('--arch has no effect: the installers contain no release');
   await ensureFolder(folder);
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];

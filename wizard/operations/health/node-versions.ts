@@ -2,7 +2,7 @@
 
 import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
 import { command, type Hint } from '../../errors/hints.js';
-import { defaultNodeVersion, isOutdatedNode } from '../../packaging/node-versions.js';
+import { defaultNodeVersion, describeUnpatchedNode, isKnownPatchedNode } from '../../packaging/node-versions.js';
 import { isFilesOnly } from '../../plan/plan.js';
 import { installerHint } from '../../runtime/installer-hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -22,8 +22,8 @@ export function nodeVersionProblems(health: Health): DoctorFinding[] {
   const hint = replacementHint(health);
   if (hint === undefined) return [];
   const outdated = (where: string, verb: string, version: string | undefined): DoctorFinding[] => {
-    if (version === undefined || !isOutdatedNode(version)) return [];
-    const what = `${verb} on the outdated Node.js ${version}; this Quorate installs ${defaultNodeVersion}`;
+    if (version === undefined || isKnownPatchedNode(version)) return [];
+    const what = `${verb} on ${describeUnpatchedNode(version)}; this Quorate installs ${defaultNodeVersion}`;
     return [doctorAdvisoryFinding('node-outdated', where, what, hint)];
   };
   const { members = [], hostUpkeep } = ifReadable(health.cluster)?.report ?? {};

@@ -1,11 +1,11 @@
 // What happens if a host has a newer Node.js than the release that it is offered, as after `deploy --node`.
 
-import { endedNodeMajors, isOutdatedNode } from '../../packaging/node-versions.js';
+import { defaultNodeMajor, defaultNodeVersion, isKnownPatchedNode } from '../../packaging/node-versions.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { atLeast, type Condition, equals, type HostRequirement, not, startsWith, warnIf } from './conditions.js';
 
 /** A host has one release for its member, and one for the portal and upkeep. These are their keys in its report. */
-const reportKeys = {
+export const reportKeys = {
   release: { id: 'program', node: 'node' },
   tools: { id: 'tools-release', node: 'tools-node' },
 } as const;
@@ -29,13 +29,11 @@ export function reasonsToKeep(
   if (!hasKnownNode(offered) || node !== undefined || program !== undefined) return [];
   const keys = reportKeys[use];
   const hasSameQuorate = startsWith(keys.id, offered.id.replace(/[0-9a-f]{8}$/, ''));
-  const worseMajors = isOutdatedNode(offered.nodeVersion) ? [] : endedNodeMajors;
-  const hasBetterNode = [
-    ...above(keys.node, offered.nodeVersion),
-    ...worseMajors.map((major) => not(startsWith(keys.node, `${major}.`))),
-  ];
-  const what = `keeping the installed release, which has the newer Node.js {${keys.node}}`;
-  return [warnIf([hasSameQuorate, ...hasBetterNode], what)];
+  const isNewer = above(keys.node, offered.nodeVersion);
+  const isPatched = [startsWith(keys.node, `${defaultNodeMajor}.`), ...atLeast(keys.node, defaultNodeVersion)];
+  const alternatives = isKnownPatchedNode(offered.nodeVersion) ? [[...isPatched, ...isNewer]] : [isPatched, isNewer];
+  const what = `keeping the installed release, whose Node.js {${keys.node}} is preferred to ${offered.nodeVersion}`;
+  return alternatives.map((conditions) => warnIf([hasSameQuorate, ...conditions], what));
 }
 
 /** For the hosts that get the release all the same. An installer adds `keeps USE` to the report of the others. */

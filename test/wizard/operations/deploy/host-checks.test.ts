@@ -40,6 +40,8 @@ interface Setup {
   readonly running?: string;
   readonly member?: Partial<Member>;
   readonly libraries?: readonly string[];
+  /** How the release for backups differs from the member's. */
+  readonly tools?: Partial<Release>;
   readonly isAdopted?: boolean;
   readonly restored?: { readonly storageVersion: string };
 }
@@ -52,8 +54,8 @@ interface Verdict {
   readonly warnings: readonly string[];
 }
 
-function installerVerdict({ plan, layout, member, release }: HostCheckInput, report: string): Verdict {
-  const requirements = renderRequirements(hostRequirements({ plan, layout, member, release }));
+function installerVerdict({ plan, layout, member, release, tools }: HostCheckInput, report: string): Verdict {
+  const requirements = renderRequirements(hostRequirements({ plan, layout, member, release, tools }));
   const line = '. "$0"; find_violations <(printf %s "$1") <(printf %s "$2")';
   const output = execFileSync('bash', ['--norc', '-euc', line, script, requirements, report], { encoding: 'utf8' });
   const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
@@ -85,6 +87,7 @@ function judgeHost(lines: string, setup: Setup = {}): Verdict {
     facts: parseHostFacts(report),
     probe: parseHostProbe(report, asked),
     release: keepsRelease ? undefined : release,
+    tools: setup.tools && { ...release, id: '/opt/quorate-tools/new', ...setup.tools },
     isAdopted,
     versions: running === undefined ? [] : [`${running}.1`],
     restored,
@@ -137,6 +140,10 @@ test(refuses, 'a port in use', 'other-port 2379\n', /^port 2379 is in use by ano
 test(refuses, 'missing commands', 'missing tar\nmissing gzip\n', /commands are missing: tar, gzip/);
 test(refuses, 'an old glibc', 'libc 2.17\n', /has glibc 2\.17, and the release needs 2\.28/);
 test(refuses, 'a missing library', '', /library libatomic\.so\.1 is missing/, { libraries: ['libatomic.so.1'] });
+const needyTools: Setup = { tools: { requirements: { libraries: ['libatomic.so.1'], glibcMinor: 28 } } };
+test(refuses, 'a library that only backups need', '', /libatomic\.so\.1 is missing/, needyTools);
+test(passes, 'tools that the host has', 'tools-release /opt/quorate-tools/new\n', needyTools);
+test(refuses, 'tools for another processor', '', /portal is for aarch64/, { tools: { architecture: 'aarch64' } });
 test(refuses, 'a read-only /opt', 'read-only-release /opt\n', /\/opt is on a read-only file system/);
 test(refuses, 'a link as the data folder', 'data-link /mnt/a\n', /symbolic link to \/mnt\/a; set dataDir/);
 test(refuses, 'an address behind NAT', 'address 172.16.0.5\n', /10\.0\.0\.1 is not an address .* set listen of m1/);

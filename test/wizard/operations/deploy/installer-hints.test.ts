@@ -1,8 +1,11 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
+import { ownArchitecture } from '../../../../wizard/packaging/platform.js';
 import { temporaryFolder } from '../../../support/folders.js';
+import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
+import { judge } from '../../../support/required-tools.js';
 
 test('without SSH, commands say what they leave out', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
@@ -17,4 +20,17 @@ test('without SSH, commands say what they leave out', async (t) => {
 
   await appendFile(join(dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
   t.regex(await run('snapshot', 'list'), /^not all hosts could be asked; quorate status/);
+});
+
+judge('etcd', 'ldd').test('writing installers names their architecture, which --arch has to agree with', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const run = async (...words: string[]): Promise<string> => (await runHere(['--dir', dir, ...words])).stderr;
+  await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd');
+  const write = (...options: string[]): Promise<string> => run('deploy', '--script', join(dir, 'members'), ...options);
+  const etcd = (await execute('sh', ['-c', 'command -v etcd'])).stdout.trim();
+  t.regex(await write('--etcd', etcd), new RegExp(`are for Linux on ${ownArchitecture()}`));
+  t.regex(await write('--etcd', etcd, '--arch', process.arch === 'x64' ? 'arm64' : 'x64'), /is for \w+, not for/);
+  t.regex(await write('--arch', 'arm64'), /--arch has no effect/);
+  t.regex(await write('--arch', 'mips'), /unknown processor/);
+  t.regex(await run('deploy', '--arch', 'arm64'), /--arch needs --script/);
 });

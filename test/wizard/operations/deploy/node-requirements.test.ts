@@ -1,4 +1,5 @@
 import test from 'ava';
+import { defaultNodeVersion, satisfiesNode, wantedNodeVersion } from '../../../../wizard/packaging/node-versions.js';
 import type { Release, ReleaseOptions } from '../../../../wizard/packaging/release.js';
 import { findViolations } from '../../../../wizard/runtime/hosts/conditions.js';
 import { noOlderNode, type ReleaseUse, reasonsToKeep } from '../../../../wizard/runtime/hosts/node-requirements.js';
@@ -20,19 +21,21 @@ const cases: readonly (readonly [title: string, keeps: boolean, report: string, 
   ['an unknown Node.js', false, hostWith('')],
   ['a discontinued Node.js', false, hostWith('25.1.0')],
   ['a discontinued Node.js, if the other is outdated too', true, hostWith('25.1.0'), { nodeVersion: '20.19.0' }],
+  ['a later major version', false, hostWith('26.0.0')],
+  ['a patched Node.js, if a later major version stands in', true, patched, { nodeVersion: '26.13.0' }],
   ['another version of Quorate', false, hostWith('24.100.0', '1.2.30')],
   ['a newer Node.js than that of --node', false, patched, { node: '24.90.0' }],
   ['a newer Node.js than that of --program', false, patched, { program: 'quorate.tar.gz' }],
   [
     'a newer Node.js in its image',
     true,
-    'program localhost/quorate:1.2.3@bbbbbbbb\nnode 26.0.0\n',
+    'program localhost/quorate:1.2.3@bbbbbbbb\nnode 24.100.0\n',
     { id: 'localhost/quorate:1.2.3@aaaaaaaa' },
   ],
   [
     'a newer Node.js for its portal',
     true,
-    'tools-release /opt/quorate-tools/1.2.3-bbbbbbbb\ntools-node 26.0.0\n',
+    'tools-release /opt/quorate-tools/1.2.3-bbbbbbbb\ntools-node 24.100.0\n',
     { use: 'tools', id: '/opt/quorate-tools/1.2.3-aaaaaaaa' },
   ],
   ['a patched member, and no portal yet', false, patched, { use: 'tools' }],
@@ -47,4 +50,17 @@ for (const [title, keeps, report, offer = {}] of cases)
 test('a host that keeps its release is not told that its Node.js is replaced', (t) => {
   const warningsFor = (report: string): number => findViolations(noOlderNode('release', release), report).length;
   t.deepEqual([`${patched}keeps tools\n`, `${patched}keeps release\n`].map(warningsFor), [1, 0]);
+});
+
+test('only a later release of the same major version takes the place of the pinned Node.js', (t) => {
+  const versions = ['22.99.0', '24.0.0', defaultNodeVersion, '24.100.0', '25.1.0', '26.0.0', '26.13.0', '240.0.0'];
+  const accepted = [defaultNodeVersion, '24.100.0'];
+  t.deepEqual(
+    versions.filter((own) => satisfiesNode(own, defaultNodeVersion)),
+    accepted,
+  );
+  t.deepEqual(
+    versions.filter((installed) => wantedNodeVersion(installed) === installed),
+    accepted,
+  );
 });
