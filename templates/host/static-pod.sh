@@ -48,7 +48,20 @@ image_of() { sed -n 's/^ *image: //p' "$1" | tr -d '"'; }
 # The members that a cluster began with matter only at a member's first start.
 without_initial_cluster() { awk '/^#/ {next} /- name: ETCD_INITIAL_CLUSTER(_STATE)?$/ {getline; next} {print}' "$1"; }
 
+# The kubelet reads every file in its folder that is not hidden, and runs only one of those that name the same pod.
+manifest_copies() {
+  grep -lsE "^  name: \"?$pod\"?\$" "${active_manifest%/*}"/* | grep -vxF "$active_manifest" || true
+}
+
+# Whether the process $1 lacks a setting of the manifest. Its further variables may come from the image or the kubelet.
+# Values with an escape or a reference are not compared, because the kubelet rewrites them.
+lacks_settings() {
+  running=$(tr '\0' '\n' 2>/dev/null <"/proc/$1/environ" | grep '^ETCD_') || return 1
+  pod_settings "$active_manifest" | grep -vE '^ETCD_INITIAL_CLUSTER(_STATE)?=|[\\$]' | tr -d '"' | grep -qvxF "$running"
+}
+
 runtime_facts() {
+  manifest_copies | sed 's/^/manifest-copy /'
   if grep -qsx kubelet /proc/[0-9]*/comm; then echo "kubelet runs"; fi
   [ "$(systemctl is-enabled kubelet 2>/dev/null || true)" != disabled ] || echo "disabled kubelet"
   manifest=$uploaded_manifest
@@ -60,6 +73,7 @@ runtime_facts() {
     if [ -e "$uploaded_manifest" ] && [ "$(without_initial_cluster "$manifest")" != "$(without_initial_cluster "$uploaded_manifest")" ]; then
       echo "restart settings"
     fi
+    for pid in $(member_pids); do ! lacks_settings "$pid" || echo "restart settings"; done
   fi
   [ -e "$manifest" ] || return 0
   pod_settings "$manifest" | sed 's/^/setting /'
@@ -147,6 +161,9 @@ set_setting() { sed -i "/name: $1\$/ { n; s|value: .*|value: $2|; }" "$uploaded_
 
 start() {
   [ "$1" = start ] || stop
+  # The kubelet would create it with mode 0755.
+  private_folder "$data"
+  chmod go-rwx "$data"
   log_files >"$earlier_logs"
   public_folder "$(dirname "$active_manifest")"
   cp "$uploaded_manifest" "$(staged "$active_manifest")"

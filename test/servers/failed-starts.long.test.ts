@@ -50,6 +50,8 @@ for (const engine of enginesOr('etcd')) {
       const dropIns = `/etc/systemd/system/${unit}.service.d`;
       await host.run(`mkdir ${dropIns}; printf '[Service]\\nTasksMax=4000\\n' >${dropIns}/own.conf`);
 
+      if (engine === 'included')
+        t.regex((await admin.quorate('plan', '--live')).stdout, /m1 +runs 0\.5\.0, this Quorate is/);
       t.regex(await install(), /restarting m1.*m1 is healthy/s);
       t.is(await app('get', '/app/a'), '/app/a\nkept');
       t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');

@@ -1,10 +1,12 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { quoteShell } from '#templates';
+import { hostScript, quoteShell } from '#templates';
+import { serviceName } from '../../wizard/plan/plan.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { enginesOr } from '../support/size.js';
+import { until } from '../support/wait.js';
 import { nodeAddress, startKubelets } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
@@ -71,5 +73,23 @@ for (const engine of enginesOr('etcd'))
       const put = (key: string): Promise<string> => onLastHost(`cd bob; . ./bob.env; etcdctl put ${key} 1 || true`);
       t.is(await put('/app/a'), 'OK\n');
       t.regex(await put('/other'), /permission denied/);
+
+      t.is(await onLastHost(`stat -c %a /var/lib/${serviceName({ engine })}`), '700\n');
+      const reinstall = async (): Promise<string> => {
+        await run(step('1.'));
+        return run(`ssh ${hosts.at(-1)} 'cat >install.sh; sh install.sh || true' <install-m3.sh`);
+      };
+      t.regex(await reinstall(), /m3 needs no restart/);
+      const manifest = '/etc/kubernetes/manifests/m3.yaml';
+      await onLastHost(`cp ${manifest} ${manifest}.bak`);
+      await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(/settings:\s*\{/, '$& max-txn-ops: 200,'));
+      t.regex(await reinstall(), /nothing was changed.*m3\.yaml\.bak/s);
+
+      // With the new manifest in place, only the process shows that the kubelet runs the copy.
+      await run(`ssh ${hosts.at(-1)} tee ${manifest} /etc/kubernetes/quorate/m3.yaml <m3${manifest}`);
+      await writeFile(join(admin.dir, 'host.sh'), hostScript('static-pod'));
+      const name = serviceName({ engine });
+      const inspect = `ssh ${hosts.at(-1)} "sh -s ${name} '' /var/lib/${name} m3 2379 inspect" <../host.sh`;
+      await until('the host reports the difference', async () => /^restart settings$/m.test(await run(inspect)));
     },
   );

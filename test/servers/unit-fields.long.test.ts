@@ -68,6 +68,7 @@ for (const engine of enginesOr('included')) {
 
     await setFields(tuning);
     t.regex((await admin.quorate('plan')).stdout, /\+ ?MemoryMax=4G/);
+    t.regex((await admin.quorate('plan', '--live')).stdout, /MemoryMax=4G +restarts m1/);
     await admin.done('apply', '--live', '--yes');
     const properties = await propertiesOf(host, unit);
     t.like(properties, {

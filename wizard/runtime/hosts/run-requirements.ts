@@ -9,7 +9,14 @@ export const minSystemdVersion = 247;
 export function runRequirements({ script }: HostLayout): HostRequirement[] {
   if (script === 'static-pod') {
     const hint = `${manualPath('how-to/kubernetes')} shows how to run a standalone kubelet, without an API server`;
-    return [refuseIf([not(has('kubelet'))], 'no kubelet runs there', hint)];
+    return [
+      refuseIf([not(has('kubelet'))], 'no kubelet runs there', hint),
+      refuseIf(
+        [has('manifest-copy')],
+        'the kubelet may run {manifest-copy} instead of its manifest',
+        "move it out of the kubelet's folder",
+      ),
+    ];
   }
   return [
     refuseIf([not(has('systemd'))], 'it has no systemd', 'use a host with systemd, or run: static-pod'),

@@ -174,6 +174,9 @@ test(refuses, 'a host without systemd', 'systemd \n', /^it has no systemd; [^\n]
 test(refuses, 'systemd 239', 'systemd 239\n', /^its systemd 239 is older than 247/);
 test(passes, 'systemd 247', 'systemd 247\n');
 test(refuses, 'a pod without a kubelet', '', /^no kubelet runs there/, { run: 'static-pod' });
+test(refuses, 'a copy of the manifest', 'kubelet runs\nmanifest-copy /m1.bak\n', /may run \/m1\.bak/, {
+  run: 'static-pod',
+});
 test(passes, 'a pod without systemd', 'systemd \nkubelet runs\n', { run: 'static-pod' });
 test(refuses, 'a metrics port in use', 'other-port 22\nother-port 2381\n', /^port 2381 is in use/);
 test(passes, 'a port that only begins like its own', 'other-port 23790\n');

@@ -11,12 +11,13 @@ import type { Workspace } from '../../../workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
 import type { Change } from '../../edits/change.js';
-import { refusedChange } from '../../edits/change.js';
+import { manualChange, refusedChange } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
 import { findWorkByHand } from './by-hand.js';
 import { checkHostsFirst } from './check-first.js';
 import type { ChangeList, MemberPhase } from './phase.js';
 import { changeOfMembers, joinChange, restartChanges, stepsOfMember } from './phase.js';
+import { compareEtcdVersion } from './running-version.js';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
   ...new Set(steps.filter((step) => step.kind === kind).map(({ member }) => member)),
@@ -32,6 +33,14 @@ async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: reado
 
 const uploadChanges = (names: readonly string[]): Change[] =>
   changeOfMembers([...new Set(names)], 'files on hosts', (list) => `updates ${list}`);
+
+/** A host may have the plan's etcd although its member still runs another, as after a binary was replaced by hand. */
+const staleProcesses = ({ plan }: Workspace, { serving }: LiveMembers, restarted: readonly string[]): Change[] =>
+  serving.flatMap(({ member: { name }, status }) => {
+    const difference = compareEtcdVersion(plan, status.version);
+    if (difference === undefined || restarted.includes(name)) return [];
+    return manualChange('member', `member ${name}`, difference, command('deploy', name, '--restart'));
+  });
 
 /** Plans the rollout that `apply` would run, which also checks the hosts. */
 async function previewRollout(
@@ -55,6 +64,7 @@ async function previewRollout(
     ),
     ...uploadChanges([...outdated, ...byHand.otherwiseDiffering]),
     ...byHand.changes,
+    ...staleProcesses(workspace, live, [...membersWith(steps, 'restart'), ...membersWith(steps, 'take-over')]),
     ...changeOfMembers(membersWith(steps, 'switch-release'), newRelease ?? '', (names) => `is installed on ${names}`),
     ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),
     ...changeOfMembers(membersWith(steps, 'update-peer-url'), 'peer URLs', (names) => `updates those of ${names}`),

@@ -23,6 +23,7 @@ import { changesSettings, hasStartedBeforeChange } from '../../member-state/sett
 import type { MemberObservation, MemberPhase } from './phase.js';
 import { stepsOfMember } from './phase.js';
 import { compareRunningSettings, type RunningSettings } from './running-settings.js';
+import { compareRunningVersion } from './running-version.js';
 
 async function servesOtherCertificate(
   { dir, signal }: Workspace,
@@ -125,10 +126,13 @@ async function findTasks(workspace: Workspace, member: Member, observed: MemberO
     const address = `${urlHost(member.host)}:${member.clientPort},${member.peerPort}`;
     return only(task(member, 'has not joined', command('member add', member.name, address)));
   }
-  const present = observed.live.serving.find((each) => each.member.name === member.name)?.member;
-  if (present === undefined) return only(await taskOfSilentMember(workspace, member, observed));
+  const serving = observed.live.serving.find((each) => each.member.name === member.name);
+  if (serving === undefined) return only(await taskOfSilentMember(workspace, member, observed));
   if (!workspace.runtime.layout.hasMemberFiles) return { changes: [], unverified: [] };
-  return tasksOfServingMember(workspace, member, present, observed);
+  const tasks = await tasksOfServingMember(workspace, member, serving.member, observed);
+  const otherVersion = await compareRunningVersion(workspace, serving);
+  if (otherVersion === undefined) return tasks;
+  return { ...tasks, changes: [task(member, otherVersion, deliveryHint(workspace, member)), ...tasks.changes] };
 }
 
 export const manualMembers: MemberPhase = {

@@ -13,6 +13,7 @@ import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';
 import { describeChangedSettings } from '../../member-state/changed-settings.js';
 import type { LiveMembers } from '../../member-state/live.js';
+import { describeChangedUnitLines } from './unit-lines.js';
 
 export interface ListOptions {
   /** `quick` logs in to no host and tries no password. */
@@ -63,7 +64,7 @@ function describeAvailability({ list }: LiveMembers, restarted: readonly string[
   return restarted.length > 1 ? ', one at a time' : '';
 }
 
-/** A change for each flag that differs. @param fallback the subject if DIR has the new settings already */
+/** A change for each flag or unit line that differs. @param fallback the subject if DIR has the new settings already */
 export async function restartChanges(
   workspace: Workspace,
   live: LiveMembers,
@@ -73,7 +74,10 @@ export async function restartChanges(
   const members = workspace.plan.members.filter(({ name }) => names.includes(name));
   const bySubject = new Map<string, string[]>();
   for (const member of members) {
-    const settings = await describeChangedSettings(workspace, member);
+    const settings = [
+      ...(await describeChangedSettings(workspace, member)),
+      ...(await describeChangedUnitLines(workspace, member)),
+    ];
     for (const subject of settings.length > 0 ? settings : [fallback])
       bySubject.set(subject, [...(bySubject.get(subject) ?? []), member.name]);
   }

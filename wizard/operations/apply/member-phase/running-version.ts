@@ -1,0 +1,34 @@
+// Compares the version that a member reports with the one that it is meant to run.
+
+import coerce from 'semver/functions/coerce.js';
+import { quorateVersions } from '../../../client/versions.js';
+import { type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
+import { imageVersion } from '../../../runtime/host-layout.js';
+import { podImage } from '../../../runtime/planned-release.js';
+import { version } from '../../../version.js';
+import type { Workspace } from '../../../workspace.js';
+import type { ServingMember } from '../../member-state/live.js';
+
+/** Undefined if hosts keep the etcd that they have, or if the image's tag is not a version of etcd. */
+function wantedEtcdVersion(plan: Plan): string | undefined {
+  const { engine, run } = plan.cluster;
+  if (engine !== 'etcd' || (run !== 'static-pod' && run !== 'statefulset')) return plannedEtcdVersion(plan);
+  const tagged = imageVersion(podImage(plan, 'quorate'));
+  return tagged.startsWith('3.') ? tagged : undefined;
+}
+
+export function compareEtcdVersion(plan: Plan, running: string): string | undefined {
+  const wanted = wantedEtcdVersion(plan);
+  return wanted === undefined || wanted === running ? undefined : `runs ${running}, the plan has ${wanted}`;
+}
+
+/** @returns how it differs. A member with a later Quorate than this one needs nothing from it. */
+export async function compareRunningVersion(
+  { plan, dir, signal }: Workspace,
+  { member, status }: ServingMember,
+): Promise<string | undefined> {
+  if (plan.cluster.engine === 'etcd') return compareEtcdVersion(plan, status.version);
+  if (plan.cluster.run !== 'systemd' && plan.cluster.image !== undefined) return undefined;
+  const running = (await quorateVersions({ ...plan, members: [member] }, dir, signal)).get(member.name)?.quorate;
+  return coerce(running)?.compare(version()) === -1 ? `runs ${running}, this Quorate is ${version()}` : undefined;
+}
