@@ -43,7 +43,7 @@ function textsOf(plan: Plan, layout: HostLayout, texts: RuntimeTexts): RuntimeTe
     ...texts,
     start: `follow ${installGuideFile} in the cluster's folder`,
     startRestored: `on all hosts, stop the member, and move the contents of its data folder away. Copy the contents of each folder above into it, and give them the owner of the data folder. Then start all members, and run ${command('bootstrap')}`,
-    reloadHint: `run new installers, as DIR/${installGuideFile} describes; then run the same command again`,
+    reloadHint: `${installerHint('DIR')}; then run the same command again`,
     deliver: installerHint,
     firstStart: (dir) => ({
       intro: [

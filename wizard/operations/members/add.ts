@@ -67,7 +67,11 @@ async function refuseUnfinishedRecovery({ plan, dir, signal, runtime }: Workspac
     });
 }
 
-async function startLearner(workspace: Workspace, member: Member, options: MembershipOptions): Promise<JoinOutcome> {
+export async function startLearner(
+  workspace: Workspace,
+  member: Member,
+  options: MembershipOptions,
+): Promise<JoinOutcome> {
   const { plan, dir, signal, report } = workspace;
 
   await deployMembershipChange(await reopenWorkspace(workspace), options);

@@ -1,18 +1,53 @@
 import assert from 'node:assert';
-import type { Member } from '../../plan/plan.js';
+import { WizardError } from '../../errors/errors.js';
+import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
-import { type JoinOutcome, type MembershipOptions, withMembershipLock } from '../members/add.js';
+import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { type JoinOutcome, type MembershipOptions, startLearner, withMembershipLock } from '../members/add.js';
 import { rejectPortalHostRemoval } from '../members/remove.js';
 import { type RecoveryRequest, recoverCluster } from './recover.js';
 
-/** Replaces a member by an empty one, which may have another address. @throws like `recoverCluster` */
-export const replaceMember = (
+/**
+ * For members that the user installs: what an earlier call has left of this replacement.
+ * @returns undefined if there is a member to discard @throws WizardError `answer-refused` for a healthy one
+ */
+async function continueReplacement(
   workspace: Workspace,
   member: Member,
-  options: MembershipOptions & Pick<RecoveryRequest, 'review' | 'onRestored'>,
-): Promise<JoinOutcome> =>
+  options: MembershipOptions,
+): Promise<JoinOutcome | undefined> {
+  const { plan, dir, runtime, report } = workspace;
+  const { name } = member;
+  const planned = plan.members.find((each) => each.name === name && clientUrl(each) === clientUrl(member));
+  if (planned === undefined || (await runtime.driver.manager(dir)) !== 'user') return undefined;
+  const { list = [], serving } = await observeLiveMembers(workspace);
+  const entry = listEntryOf(list, member);
+  if (entry?.peerUrls.includes(peerUrl(member)) !== true) return undefined;
+  const status = serving.find((each) => each.member.name === name)?.status;
+  // A learner that has run and is down may have lost its data, with which it can't join again.
+  if (entry.learner)
+    return entry.name === '' || status !== undefined ? startLearner(workspace, planned, options) : undefined;
+  // A StatefulSet's pod can't be kept stopped.
+  if (status?.errors.length !== 0 || plan.cluster.run === 'statefulset') return undefined;
+  const what = `${name} is a healthy voter at that address`;
+  const hint = 'to discard its data and keys anyway, stop it on its host, and run this command again';
+  if (planned.joins !== true) throw new WizardError('answer-refused', what, { hint });
+  report.say(`nothing changed: ${what}; ${hint}`);
+  return 'voter';
+}
+
+interface ReplaceOptions extends MembershipOptions, Pick<RecoveryRequest, 'review' | 'onRestored'> {
+  /** Called before a member is discarded. Reject to abort. */
+  readonly agree?: () => Promise<void>;
+}
+
+/** Replaces a member by an empty one, which may have another address. @throws like `recoverCluster` */
+export const replaceMember = (workspace: Workspace, member: Member, options: ReplaceOptions): Promise<JoinOutcome> =>
   withMembershipLock(workspace, async () => {
     const { plan, dir, runtime } = workspace;
+    const outcome = await continueReplacement(workspace, member, options);
+    if (outcome !== undefined) return outcome;
+    await options.agree?.();
     if (plan.members.some(({ name, host }) => name === member.name && host !== member.host))
       rejectPortalHostRemoval(plan, member.name);
     await recoverCluster(workspace, {

@@ -13,6 +13,14 @@ import type { Workspace } from '../../workspace.js';
 const reloadWithinMs = 20_000;
 const pollMs = 250;
 
+/** The sets of files that members get during a rotation, in their order. */
+const steps = {
+  trust: 'step 1 of 3 (trust both CAs)',
+  switch: "step 2 of 3 (present the new CA's certificates)",
+  drop: 'step 3 of 3 (stop trusting the old CA)',
+  cancel: 'the cancellation (stop trusting the new CA)',
+} as const;
+
 /** A stopped member would miss a stage of the rotation. @throws WizardError `rotation` if only some members run */
 export async function requireUniformState({ plan, dir, runtime }: Workspace): Promise<'running' | 'stopped'> {
   const stopped = await runtime.driver.stoppedMembers(dir);
@@ -30,6 +38,7 @@ export async function requireUniformState({ plan, dir, runtime }: Workspace): Pr
  */
 export async function waitForReload(
   workspace: Workspace,
+  step: keyof typeof steps,
   hasLoaded: (member: Member) => Promise<boolean>,
 ): Promise<void> {
   const { plan, dir, runtime, signal, report } = workspace;
@@ -43,7 +52,9 @@ export async function waitForReload(
     if (waiting.length === 0) return;
     const names = waiting.map(({ name }) => name).join(', ');
     if (performance.now() > deadline) {
-      const what = `${names} did not load the new certificates yet: the replacement of the CA continues once they have`;
+      const what = isDelivered
+        ? `${names} did not load the new certificates yet: ${steps[step]} continues once they have`
+        : `${steps[step]} is waiting for you to install the new files on ${names}`;
       const hint = runtime.texts.reloadHint.replace('DIR/', () => `${quoteShellIfNeeded(dir)}/`);
       throw new WizardError('rotation', what, { names, hint });
     }

@@ -277,7 +277,7 @@ async function switchMembers(options: RotateOptions): Promise<void> {
   if (isRunning) {
     const { pem } = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate));
     const probe = await issueProbeCertificate(options, pkiFolder, now());
-    await waitForReload(options, (member) => servesCertificatesFromCa(member, pem, probe, signal));
+    await waitForReload(options, 'switch', (member) => servesCertificatesFromCa(member, pem, probe, signal));
   }
   report.say(`the members have certificates of the new CA${replacedText(steps)}`);
 }
@@ -297,19 +297,22 @@ export async function dropCa(options: Workspace): Promise<void> {
   const { plan, dir, now, signal, report } = options;
   const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   const revoked = await revokeReplacedCas(options);
-  if (!(await hasCaMarker(dir, droppedPkiFolder, 'cancelled'))) await forgetAdoptedCa(dir);
+  const isCancelled = await hasCaMarker(dir, droppedPkiFolder, 'cancelled');
+  if (!isCancelled) await forgetAdoptedCa(dir);
   await updateFiles(options);
   const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
   if (dropped.length > 0 && !(await isStopped(plan, dir))) {
     const current = await probesOf(options, [pkiFolder], now());
     const old = await probesOf(options, dropped, now());
-    await waitForReload(options, (member) => admitsExactly(options, member, current, old));
+    await waitForReload(options, isCancelled ? 'cancel' : 'drop', (member) =>
+      admitsExactly(options, member, current, old),
+    );
     if (revoked.includes(droppedPkiFolder)) await closeOldConnections(options);
     // Until now, the holder of the leaked keys could have changed the passwords.
     if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
   }
   for (const folder of interim) await retire(dir, folder);
-  const which = (await hasCaMarker(dir, droppedPkiFolder, 'cancelled')) ? 'new' : 'old';
+  const which = isCancelled ? 'new' : 'old';
   const retired = await retire(dir, droppedPkiFolder);
   report.say(`the ${which} CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
   if (revoked.includes(droppedPkiFolder))
@@ -351,5 +354,5 @@ async function untilAllTrusted(options: RotateOptions): Promise<void> {
   const { plan, dir, now } = options;
   if (await isStopped(plan, dir)) return;
   const probes = await probesOf(options, await validOf(options, await trustedCaFolders(dir)), now());
-  await waitForReload(options, (member) => admitsExactly(options, member, probes));
+  await waitForReload(options, 'trust', (member) => admitsExactly(options, member, probes));
 }

@@ -12,7 +12,7 @@ import { mayRollBack } from '../../../operations/recovery/recover.js';
 import { replaceMember } from '../../../operations/recovery/replace-member.js';
 import { findTimerObstacles } from '../../../operations/timer/renewal.js';
 import { applicationOf } from '../../../plan/applications.js';
-import { hasHostUpkeep, isFilesOnly, kitUsersOf, type Plan } from '../../../plan/plan.js';
+import { clientUrl, hasHostUpkeep, isFilesOnly, kitUsersOf, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
 import { hostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -94,13 +94,15 @@ async function concludeAdding(
   await warnOfTimerObstacles(context, plan, [name]);
   if (added === 'voter') return exitCodes.done;
   const member = plan.members.find((each) => each.name === name);
-  terminal.say(`${name} was added as a learner. To start it on its host:`);
+  terminal.say(`step 1 of 3 is done: ${name} was added as a learner. Step 2 of 3, to start it on its host:`);
   if (member !== undefined && given.json !== true) {
     const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
     terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd));
   }
   const address = String(given.address ?? member?.host);
-  terminal.say(`then, to promote it to a voter: ${command('member add', name, address)}`);
+  const repeated = command(isReplaced ? 'member replace' : 'member add', name, address);
+  terminal.say(`step 3 of 3, to promote it to a voter: ${repeated}`);
+  if (isReplaced) terminal.say('if clients know its address, promote it at once: a learner rejects their writes');
   return exitCodes.pending;
 }
 
@@ -142,11 +144,11 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
   const member = await readReplacement(context, plan, name, given.address);
   refuseUsedAddress(member, plan.members);
   const question = `Replace ${name} by an empty member? Its data is moved aside, and its certificates are revoked.`;
-  await requireConfirmation(context, given, question);
   checkName(name);
   let isRolledBack = await hasRestoredAccess(context.dir);
   const added = await replaceMember(openWorkspace(context, plan), member, {
     ...membershipOptions(given),
+    agree: () => requireConfirmation(context, given, question),
     async review(recovery) {
       if (!mayRollBack(recovery)) return;
       printRecovery(context.terminal, recovery);
@@ -156,7 +158,7 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
     onRestored: (result) => sayRevision(context.terminal, result),
   });
   if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
-  if (given.address !== undefined) await printNewEndpoints(context, plan);
+  if (!plan.members.map(clientUrl).includes(clientUrl(member))) await printNewEndpoints(context, plan);
   return concludeAdding(context, given, name, added, true);
 }
 
