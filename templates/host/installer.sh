@@ -50,11 +50,6 @@ has() { grep -qx "$1" "$files/facts"; }
 fact() { sed -n "s/^$1 //p" "$files/facts"; }
 inspect() { if $is_dry_run; then host inspect_without_lock; else host inspect; fi >"$files/facts"; }
 
-refuse_outdated() {
-  refuse "this script is outdated: $1" "write the script from the newest copy of the cluster's folder. If that is lost: copy $(value crl) \
-to the machine with that folder, run quorate deploy --recover --crl FILE and quorate deploy --script there, and run the new script with --recover"
-}
-
 # The serials of the host's revocation list: each INTEGER of its DER that a time follows.
 revoked_serials() {
   fact owner-crl | base64 -d >"$files/crl"
@@ -66,7 +61,7 @@ revoked_serials() {
         for (at = 0; at < size; ) {
           tag = byte[at++]; count = byte[at++]
           if (count > 128) { octets = count - 128; for (count = 0; octets-- > 0; ) count = count * 256 + byte[at++] }
-          if ((tag == 23 || tag == 24) && serial != "") { sub(/^0+/, "", serial); print "revoked " serial }
+          if ((tag == 23 || tag == 24) && serial != "") { sub(/^0+/, "", serial); print "owner-revoked " serial }
           serial = ""
           if (tag == 2) for (octet = 0; octet < count; octet++) serial = serial sprintf("%02x", byte[at + octet])
           if (int(tag / 32) % 2 == 0) at += count
@@ -74,28 +69,12 @@ revoked_serials() {
       }'
 }
 
-check_generation() {
-  if revoked_serials | grep -qvxFf "$files/history"; then refuse_outdated "it lacks revocations that this host has"; fi
-  if [ "$option" = --recover ]; then return 0; fi
-  if has "owner-record .*"; then
-    grep -qxF "known $(fact record-generation)" "$files/record" || refuse_outdated "this host was deployed from a newer copy"
-  elif grep '^owner-ca ' "$files/facts" | grep -qvxFf "$files/history"; then
-    refuse_outdated "this host has a later stage of a CA rotation"
-  fi
-}
-
-# What wizard/runtime/hosts/conflicts.ts checks over SSH.
+# Only the first violation counts. It is a warning if an option waives it.
 check_owner() {
-  owner="member $(fact owner-member) of cluster $(fact owner-cluster)"
-  [ "$owner" = "member $member of cluster $(value cluster)" ] ||
-    refuse "this host has $owner" "check that this is the host of $member; clusters that share a host need cluster.instance"
-  if grep -E '^owner-(engine|run) ' "$files/facts" | grep -qvx -e "owner-engine $(value engine)" -e "owner-run $(value run)"; then
-    refuse "this host has $owner with another engine or run mode" "uninstall it first, with the script that installed it"
-  fi
-  if has "owner-ca .*" && ! grep '^owner-ca ' "$files/facts" | grep -qxFf "$files/history"; then
-    [ "$option" = --replace-ca ] || refuse "this host trusts another CA" \
-      "use the folder that deployed it. If that is lost: sh $0 --replace-ca keeps the data, and every client needs a new kit"
-  else check_generation
+  { cat "$files/facts"; revoked_serials; echo "option $option"; echo "script $0"; } >"$files/report"
+  find_violations "$files/owner-requirements" "$files/report" >"$files/violations"
+  if conflict=$(head -n 1 "$files/violations" | grep '^error'); then
+    refuse "$(echo "$conflict" | cut -f 2)" "$(echo "$conflict" | cut -f 3)"
   fi
   echo "known $(fact record-generation)" >>"$files/record"
 }

@@ -17,10 +17,13 @@ find_violations() {
     }
     function passes(value, test, operand) {
       if (test == "below") return is_below(value, operand)
+      if (test == "among" || test == "outside") return (value in listed) == (test == "among")
       if (test == "starts") value = substr(value, 1, length(operand))
       return (value "") == (operand "")
     }
-    function holds(key, test, operand,   at) {
+    function holds(key, test, operand,   at, words) {
+      split("", listed)
+      for (at = split(operand, words, " "); at > 0; at--) listed[words[at]] = 1
       for (at = 1; at <= count[key]; at++) if (passes(values[key, at], test, operand)) return 1
       return 0
     }

@@ -7,7 +7,7 @@ import { readFactLines } from '../ssh/fact-lines.js';
 /** Holds if any value of the key passes the test; if negated, if none does. */
 export interface Condition {
   readonly key: string;
-  readonly test: 'equals' | 'starts' | 'below';
+  readonly test: 'equals' | 'starts' | 'below' | 'among' | 'outside';
   readonly operand: string;
   readonly isNegated: boolean;
 }
@@ -32,6 +32,10 @@ export const equals = conditionOf('equals');
 export const startsWith = conditionOf('starts');
 /** Compares integers, or versions such as 3.5.9 and 3.5.10. */
 export const below = conditionOf('below');
+/** @param values without spaces */
+export const among = (key: string, values: readonly string[]): Condition => conditionOf('among')(key, values.join(' '));
+export const outside = (key: string, values: readonly string[]): Condition =>
+  conditionOf('outside')(key, values.join(' '));
 export const has = (key: string): Condition => startsWith(key, '');
 export const not = (condition: Condition): Condition => ({ ...condition, isNegated: !condition.isNegated });
 export const atLeast = (key: string, limit: string | number): Condition[] => [has(key), not(below(key, limit))];
@@ -52,18 +56,31 @@ function isBelow(value: string, limit: string): boolean {
   return (differences.find((difference) => difference !== 0) ?? 0) < 0;
 }
 
-const tests: Readonly<Record<Condition['test'], (value: string, operand: string) => boolean>> = {
-  equals: (value, operand) => value === operand,
-  starts: (value, operand) => value.startsWith(operand),
-  below: isBelow,
-};
+function testOf({ test, operand }: Condition): (value: string) => boolean {
+  switch (test) {
+    case 'equals':
+      return (value) => value === operand;
+    case 'starts':
+      return (value) => value.startsWith(operand);
+    case 'below':
+      return (value) => isBelow(value, operand);
+    case 'among':
+    case 'outside': {
+      const listed = new Set(operand.split(' '));
+      return (value) => listed.has(value) === (test === 'among');
+    }
+  }
+}
 
 /** The violated requirements, with the host's values in their texts. A setting's key is its name: `ETCD_NAME`. */
-export function findViolations(requirements: readonly HostRequirement[], report: string): HostRequirement[] {
+export function findViolations<Requirement extends HostRequirement>(
+  requirements: readonly Requirement[],
+  report: string,
+): Requirement[] {
   const { all } = readFactLines(report.replace(/^setting (\w+)="?(.*?)"?$/gm, '$1 $2'));
   const valuesOf = (key: string): string[] => [...new Set(all(key))].filter((value) => value !== '');
-  const holds = ({ key, test, operand, isNegated }: Condition): boolean =>
-    valuesOf(key).some((value) => tests[test](value, operand)) !== isNegated;
+  const holds = (condition: Condition): boolean =>
+    valuesOf(condition.key).some(testOf(condition)) !== condition.isNegated;
   const fill = (text: string): string =>
     text.replace(/\{([A-Za-z_-]+)(?:\/(\d+))?\}/g, (_, key: string, unit: string | undefined) =>
       unit === undefined ? valuesOf(key).join(', ') : (Number(valuesOf(key)[0]) / Number(unit)).toFixed(1),

@@ -1,24 +1,25 @@
-// Whether DIR may change a host: the member there has to be this plan's, trust a CA of DIR, and not come from a newer copy of DIR.
+// Compares hosts with the requirements for their owner, and explains the conflicts.
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   type CrlSummary,
-  type KnownAuthority,
   knownAuthorities,
   readCrlSummary,
   serialsNotRevokedInDir,
 } from '../../dir/authority-history.js';
-import { crlFileName, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
+import { crlFileName } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { escapeInvisible, pluralize } from '../../util/format.js';
+import { escapeInvisible } from '../../util/format.js';
 import { newFingerprintHint, pullHint } from '../hints.js';
-import { authorityDigest, type Installation } from './installation.js';
+import { findViolations } from './conditions.js';
+import type { Installation } from './installation.js';
 import { currentLineage } from './lineage.js';
+import { type OwnerRequirement, ownerRequirements, plainSerial } from './owner-requirements.js';
 
 export interface InspectedHost {
   readonly member: Member;
@@ -55,65 +56,34 @@ export async function readInstalledCrl({ crl }: Installation): Promise<CrlSummar
   }
 }
 
-function ownerConflict({ cluster }: Plan, member: Member, found: Installation): Conflict | undefined {
-  const { engine = cluster.engine, run = cluster.run } = found;
-  const owner = `member ${found.member} of cluster ${found.cluster}`;
-  if (found.cluster !== cluster.name || found.member !== member.name)
-    return { kind: 'other-member', what: `the host has ${found.state === 'installed' ? '' : 'files of '}${owner}` };
-  if (engine === cluster.engine && run === cluster.run) return undefined;
-  return { kind: 'other-engine', what: `the host has ${owner} with engine: ${engine}, run: ${run}` };
-}
-
-/** Whether the host has stopped trusting the older of the two CAs that DIR trusts during a rotation. */
-function hasFinishedRotation({ authorities }: Installation, known: readonly KnownAuthority[]): boolean {
-  const rootIn = (folder: string): string | undefined => known.find((each) => each.folder === folder)?.root;
-  const [older, newer] =
-    rootIn(nextPkiFolder) === undefined
-      ? [rootIn(oldPkiFolder), rootIn(pkiFolder)]
-      : [rootIn(pkiFolder), rootIn(nextPkiFolder)];
-  return older !== undefined && newer !== undefined && authorities.includes(newer) && !authorities.includes(older);
-}
-
-/** Evidence that the host was deployed from a newer copy of DIR. */
-async function newerState(
-  found: Installation,
-  dir: string,
-  known: readonly KnownAuthority[],
-  generations: readonly string[],
-): Promise<string | undefined> {
-  const { record, authorities } = found;
-  if (record !== undefined) {
-    if (record.generation === undefined) return `${record.path} is damaged`;
-    if (!generations.includes(record.generation))
-      return `it was updated from another copy by ${record.by} at ${record.at}`;
-  } else if (
-    authorities.some((each) => !known.some(({ chain }) => chain.includes(each))) ||
-    hasFinishedRotation(found, known)
-  )
-    return 'it has a later stage of a CA rotation';
-  const list = await readInstalledCrl(found);
-  if (list === undefined) return undefined;
-  const missing = await serialsNotRevokedInDir(dir, known, list);
-  if (missing.length > 0)
-    return `it rejects ${pluralize(missing.length, 'certificate')} that this copy has not revoked`;
-  const own = known.flatMap((each) => (each.list?.issuer === list.issuer ? [each.list.number] : []));
-  return own.length > 0 && Math.max(...own) < list.number ? 'it has a newer revocation list' : undefined;
-}
-
-/** Another folder would have changed the host's record too. If that still names DIR's CA, only the files were overwritten. */
-function authorityConflict(
-  { record }: Installation,
-  [own]: readonly KnownAuthority[],
-  generations: readonly string[],
-): Conflict {
-  const what = 'the host trusts another CA';
-  if (record?.authority !== authorityDigest(own?.root) || !generations.includes(record.generation ?? ''))
-    return { kind: 'other-ca', what };
-  return {
-    kind: 'other-ca',
-    what: `${what}, although it was last deployed from this folder`,
-    hint: `if its certificates were overwritten by mistake: ${command('deploy --replace-ca')} reinstalls them, and this folder's client kits keep working`,
+/** The facts that `identify` prints, with those of the revocation list. */
+function ownerReport(found: Installation, list: CrlSummary | undefined): string {
+  const facts = {
+    'owner-state': found.state,
+    'owner-cluster': found.cluster,
+    'owner-member': found.member,
+    'owner-engine': found.engine,
+    'owner-run': found.run,
+    'owner-ca': found.authorities,
+    'owner-revoked': [...(list?.serials ?? [])].map(plainSerial),
+    'owner-crl-issuer': list?.issuer,
+    'owner-crl-number': list?.number,
+    'owner-record': found.record?.path,
+    'record-generation': found.record?.generation,
+    'record-ca': found.record?.authority,
+    'record-by': found.record?.by,
+    'record-at': found.record?.at,
   };
+  return Object.entries(facts)
+    .flatMap(([key, values = []]) => [values].flat().map((value) => `${key} ${value}\n`))
+    .join('');
+}
+
+function toConflict({ kind, what }: OwnerRequirement): Conflict {
+  if (kind === 'newer-copy' || kind === 'newer-revocations') return { kind: 'stale', what };
+  if (kind !== 'overwritten-ca') return { kind, what };
+  const hint = `if its certificates were overwritten by mistake: ${command('deploy --replace-ca')} reinstalls them, and this folder's client kits keep working`;
+  return { kind: 'other-ca', what, hint };
 }
 
 /** Inspect the hosts first: DIR is always changed before them, so a concurrent command in DIR can't make it look outdated. */
@@ -126,12 +96,16 @@ export async function detectConflicts<Host extends InspectedHost>(
   const [known, { generations }] = await Promise.all([knownAuthorities(dir), currentLineage(plan, dir)]);
   const conflictOn = async ({ member, installation: found }: Host): Promise<Conflict | undefined> => {
     if (found === undefined || (found.state === 'archived' && !isRemoval)) return undefined;
-    const ofOwner = ownerConflict(plan, member, found);
-    if (ofOwner?.kind === 'other-member') return ofOwner;
-    if (found.authorities.length > 0 && !known.some(({ root }) => found.authorities.includes(root)))
-      return ofOwner ?? authorityConflict(found, known, generations);
-    const newer = await newerState(found, dir, known, generations);
-    return newer === undefined ? ofOwner : { kind: 'stale', what: newer };
+    const list = await readInstalledCrl(found);
+    const unrevoked = new Set(list && (await serialsNotRevokedInDir(dir, known, list)));
+    const revoked = [...(list?.serials ?? [])].filter((serial) => !unrevoked.has(serial));
+    const requirements = ownerRequirements(plan, member, {
+      known,
+      generations,
+      revoked,
+      unrevokedCount: unrevoked.size,
+    });
+    return findViolations(requirements, ownerReport(found, list)).map(toConflict)[0];
   };
   return mapConcurrent(hosts, async (host) => ({ ...host, conflict: await conflictOn(host) }));
 }

@@ -12,12 +12,13 @@ import { streamTar } from '../../packaging/tar.js';
 import { isUnspecified } from '../../plan/address.js';
 import { hasHostUpkeep, listenAddress, type Member, metricsPort } from '../../plan/plan.js';
 import { formatAccount } from '../../plan/service-account.js';
-import { hostCrlPath } from '../host-layout.js';
+import { type HostLayout, hostCrlPath } from '../host-layout.js';
 import { peersForRestart } from '../restart-quorum.js';
-import { renderRequirements } from './conditions.js';
+import { equals, type HostRequirement, not, refuseIf, renderRequirements, warnIf } from './conditions.js';
 import { packFiles } from './host.js';
 import type { DirLineage } from './lineage.js';
 import { reasonsToKeep } from './node-requirements.js';
+import { type OwnerRequirement, ownerRequirements } from './owner-requirements.js';
 import { renderHostRecord } from './record.js';
 import { hostRequirements } from './requirements.js';
 import { type DeploymentContext, hostFiles } from './tree.js';
@@ -32,11 +33,56 @@ interface InstallerOptions extends DeploymentContext {
   readonly lineage: DirLineage;
 }
 
-/** The CAs that DIR has or had, and the serials that it has revoked, without leading zeros. */
-async function historyText(dir: string): Promise<string> {
+/** Adds an installer's hints, and the options that waive a requirement. */
+function forInstaller(
+  { kind, when, what: found }: OwnerRequirement,
+  { name }: Member,
+  layout: HostLayout,
+): HostRequirement[] {
+  const what = found.replace(/^the host/, 'this host');
+  const outdatedHint = `write the script from the newest copy of the cluster's folder. If that is lost: copy ${hostCrlPath(layout)} to the machine with that folder, run quorate deploy --recover --crl FILE and quorate deploy --script there, and run the new script with --recover`;
+  switch (kind) {
+    case 'other-member':
+      return [
+        refuseIf(
+          when,
+          what,
+          `check that this is the host of ${name}; clusters that share a host need cluster.instance`,
+        ),
+      ];
+    case 'other-engine':
+      return [refuseIf(when, what, 'uninstall it first, with the script that installed it')];
+    case 'other-ca':
+    case 'overwritten-ca':
+      return [
+        warnIf([...when, equals('option', '--replace-ca')], what),
+        refuseIf(
+          when,
+          what,
+          'use the folder that deployed it. If that is lost: sh {script} --replace-ca keeps the data, and every client needs a new kit',
+        ),
+      ];
+    case 'newer-copy':
+      return [
+        refuseIf(
+          [...when, not(equals('option', '--recover'))],
+          `this script is outdated: this host was deployed from a newer copy (${what})`,
+          outdatedHint,
+        ),
+      ];
+    case 'newer-revocations':
+      return [refuseIf(when, `this script is outdated: ${what}`, outdatedHint)];
+  }
+}
+
+async function renderOwnerRequirements(
+  member: Member,
+  { plan, dir, layout, lineage }: InstallerOptions,
+): Promise<string> {
   const known = await knownAuthorities(dir);
-  const serials = [...(await revokedSerials(dir, known))].map((serial) => `revoked ${serial.replace(/^0+/, '')}\n`);
-  return [...known.flatMap(({ chain }) => chain.map((each) => `owner-ca ${each}\n`)), ...serials].join('');
+  const revoked = [...(await revokedSerials(dir, known))];
+  const requirements = ownerRequirements(plan, member, { known, revoked, generations: lineage.generations });
+  return renderRequirements(requirements.flatMap((each) => forInstaller(each, member, layout)));
 }
 
 /** What `value` in templates/host/installer.sh reads. */
@@ -67,7 +113,6 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     user: layout.account?.user ?? '',
     group: layout.account?.group ?? '',
     commands: layout.commandFolder ?? '',
-    crl: hostCrlPath(layout),
     release: release?.id ?? '',
     'start-seconds': layout.startTimeoutMs / 1000,
     started: layout.startedText(member),
@@ -103,7 +148,7 @@ const isReviewable = (path: string): boolean => /\.(service|path|timer)$|\/(memb
 
 /** Writes FOLDER/install-NAME.sh. @returns its path */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
-  const { plan, dir, folder, layout, release, tools, requested } = options;
+  const { plan, folder, layout, release, tools, requested } = options;
   const files = [...(await hostFiles(options, member))];
   const reviewable = files.filter(([path]) => isReviewable(path)).map(([path, content]) => [path, content.toString()]);
   const text = installerText({
@@ -126,7 +171,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools })),
     'keep-release': renderRequirements(reasonsToKeep('release', release, requested)),
     'keep-tools': renderRequirements(reasonsToKeep('tools', tools, requested)),
-    history: await historyText(dir),
+    'owner-requirements': await renderOwnerRequirements(member, options),
     'tree.tar': (await packFiles(new Map(files.filter(([path]) => !isReviewable(path))))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),
     ...(tools?.archive && { tools: (await tools.archive()).bytes }),
