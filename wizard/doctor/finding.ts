@@ -143,6 +143,7 @@ const ownReasons = {
   'connections-open': 'etcd checks the revocation list only when a connection opens',
   'watches-open': 'etcd checks permissions only when a watch starts',
   'ledger-unread': 'certificates were not compared with the record of those that were issued',
+  'package-owns-data': "the package's removal script deletes /var/lib/etcd and the user etcd, whichever etcd uses them",
   'node-outdated': "it may lack security fixes, and the host's own updates do not reach this copy of Node.js",
   'node-unknown': 'an outdated Node.js would go unnoticed',
   'version-flawed': 'users can read more than their roles allow',

@@ -159,6 +159,8 @@ export interface MemberDriver {
   readLog?(session: Session, member: Member, lines: number): Promise<string>;
   /** Those of these members that stay down because their data is gone. Asks the hosts that need no prompt. */
   findLostData?(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
+  /** Those of these members whose hosts have Debian's etcd package. Asks the hosts that need no prompt. */
+  findEtcdPackages?(session: Session, members: readonly Member[]): Promise<readonly Member[]>;
   /** The members that are known to have no process, without asking any. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
   /** The members of the plan that DIR knows to have run. */

@@ -1,5 +1,7 @@
 import { ClusterError } from '#cluster';
 import { noEdit } from '../../dir/plan-store.js';
+import { silentReporter } from '../../dir/session.js';
+import { hostPackageFindings, localPackageFindings } from '../../doctor/debian-package.js';
 import {
   type DoctorFinding,
   doctorSkippedFinding,
@@ -30,6 +32,7 @@ import type { ConnectionOptions, Context } from '../command.js';
 import { printSkippedChecks, skippedSuffix } from '../skipped.js';
 import type { Terminal } from '../terminal.js';
 import { findOwnKit, kitStatus } from './kit-status.js';
+import { findHostInstallation } from './on-host.js';
 import { readWorkspace } from './plan-file.js';
 import {
   discoverOtherEndpoints,
@@ -73,11 +76,15 @@ async function kitToExamine(context: Context, given: Options<'doctor'>): Promise
 }
 
 async function examine(context: Context, given: Options<'doctor'>): Promise<readonly DoctorFinding[]> {
-  if ((await resolveConnectionOptions(context, given)).endpoints !== undefined)
-    return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, context));
+  if ((await resolveConnectionOptions(context, given)).endpoints !== undefined) {
+    const found = await withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, context));
+    const own = await findHostInstallation(context, given);
+    return own === undefined ? found : [...found, ...(await localPackageFindings(own.member, own.dataFolder))];
+  }
   const workspace = await readWorkspace(context, { allWarnings: true });
   const health = await observeHealth(workspace, 'full');
-  return [...findProblems(health, context.now()), ...unreadRecordFindings(health)];
+  const ofPackages = await hostPackageFindings({ ...workspace, report: silentReporter });
+  return [...findProblems(health, context.now()), ...ofPackages, ...unreadRecordFindings(health)];
 }
 
 /** What `observeHealth` could not read from the store. */

@@ -5,6 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { readLastWalEntry } from '#cluster/snapshots';
 import { quoteShellIfNeeded } from '#templates';
 import { isReadDenied } from '../../util/file-access.js';
+import { localPackageFindings } from '../debian-package.js';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
@@ -111,7 +112,9 @@ export async function dataFindings(member: ConfiguredMember): Promise<DoctorFind
   // A failed first start leaves a database, but no log.
   const logTimes = await Promise.all([wal, join(data, 'member/wal')].map(walTime));
   const isEmpty = logTimes.every((time) => time === undefined);
+  const isFromQuorate = settings.get('cert-file')?.startsWith('/run/quorate') === true;
   return [
+    ...(isFromQuorate ? await localPackageFindings(member.where, data) : []),
     ...(await memoryFindings(member, data)),
     ...(isEmpty ? emptyMemberFindings(member, data) : await storedUrlFindings(member, data, wal)),
     ...(await ignoredWalFindings(member, data, wal)),

@@ -49,19 +49,32 @@ export async function inspectHostData(context: HostContext, target: HostWithFact
   return withFreeSpace(await classify(context, target), context.layout.dataFolder(host.member), freeBytes);
 }
 
-export async function findLostData(context: HostContext, members: readonly Member[]): Promise<MemberFault[]> {
-  const ask = async (member: Member): Promise<MemberFault[]> => {
+/** The members on whose hosts the action prints anything. Skips the hosts that can't be reached without a prompt. */
+async function findReporting(
+  context: HostContext,
+  members: readonly Member[],
+  action: 'lost_data' | 'package_facts',
+): Promise<Member[]> {
+  const ask = async (member: Member): Promise<Member[]> => {
     const host = new Host(context, member);
-    const folder = await host.connection
+    const output = await host.connection
       .connect(context.signal)
-      .then(() => host.run('lost_data'))
+      .then(() => host.run(action))
       .catch(asHostError);
-    if (typeof folder !== 'string' || folder === '') return [];
-    const why = `its data is gone from ${context.layout.dataFolder(member)}, so it stays down; is its disk mounted?`;
-    return [{ name: member.name, why, next: command('recover'), hasLostData: true }];
+    return typeof output === 'string' && output !== '' ? [member] : [];
   };
   return (await withSshPool(context, () => mapConcurrent(members, ask))).flat();
 }
+
+export async function findLostData(context: HostContext, members: readonly Member[]): Promise<MemberFault[]> {
+  return (await findReporting(context, members, 'lost_data')).map((member) => {
+    const why = `its data is gone from ${context.layout.dataFolder(member)}, so it stays down; is its disk mounted?`;
+    return { name: member.name, why, next: command('recover'), hasLostData: true };
+  });
+}
+
+export const findEtcdPackages = (context: HostContext, members: readonly Member[]): Promise<Member[]> =>
+  findReporting(context, members, 'package_facts');
 
 export const downloadData = (host: Host, folder: string): Promise<void> =>
   host.download('send_data', (chunks) => unpackStream(chunks, folder));

@@ -92,6 +92,10 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     if (members.length === 0 || !(await isDeployed(session.dir))) return [];
     return (await import('./member-data.js')).findLostData({ ...session, plan, layout }, members);
   },
+  async findEtcdPackages(session, members) {
+    if (members.length === 0 || !(await isDeployed(session.dir))) return [];
+    return (await import('./member-data.js')).findEtcdPackages({ ...session, plan, layout }, members);
+  },
   stoppedMembers: async () => [],
   async startedMembers(dir) {
     const deployed = await deployedMembers(dir);

@@ -1,0 +1,22 @@
+// Finds members whose data a purge of Debian's etcd package would delete.
+
+import { pathExists } from '#pki';
+import { describePurge, isDeletedByPurge, purgeHint, purgeScript } from '../runtime/debian-package.js';
+import { commonLayout } from '../runtime/host-layout.js';
+import type { Workspace } from '../workspace.js';
+import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
+
+const purgeFinding = (where: string, folder: string): DoctorFinding =>
+  doctorAdvisoryFinding('package-owns-data', where, describePurge(`the member's data in ${folder}`), purgeHint);
+
+/** For a member on this machine. */
+export const localPackageFindings = async (where: string, folder: string): Promise<DoctorFinding[]> =>
+  isDeletedByPurge(folder) && (await pathExists(purgeScript)) ? [purgeFinding(where, folder)] : [];
+
+export async function hostPackageFindings(workspace: Workspace): Promise<DoctorFinding[]> {
+  const { plan, runtime } = workspace;
+  const { dataFolder } = commonLayout(plan);
+  const exposed = plan.members.filter((member) => isDeletedByPurge(dataFolder(member)));
+  const found = (await runtime.driver.findEtcdPackages?.(workspace, exposed)) ?? [];
+  return found.map((member) => purgeFinding(member.name, dataFolder(member)));
+}
