@@ -52,9 +52,16 @@ for (const engine of enginesOr('etcd'))
     t.is(await (await clientOf(t, network, admin, 'app'))('get', '/app/a'), '/app/a\nkept');
     await admin.done('plan', '--live');
 
-    if (engine !== 'etcd') return;
     const planFile = join(admin.dir, 'quorate.yaml');
-    await writeFile(planFile, (await readFile(planFile, 'utf8')).replace('filesOnly: true', '$&, etcdVersion: 3.6.99'));
+    const plan = await readFile(planFile, 'utf8');
+    await writeFile(planFile, plan.replace('filesOnly: true', '$&, systemd: { Service: { User: other } }'));
+    t.regex(await refused(t, admin, ...rotate), /installed with the account/);
+    await admin.done('user', 'add', 'ann', '--role', 'writer');
+    t.notRegex(await readFile(join(admin.dir, `members/m1/etc/systemd/system/${unit}.service`), 'utf8'), /=other/);
+
+    if (engine !== 'etcd') return;
+    const edited = await readFile(planFile, 'utf8');
+    await writeFile(planFile, edited.replace(/systemd: \{[^}]*\}\s*\}/, 'etcdVersion: 3.6.99'));
     await admin.done('apply', '--yes');
     const { code, stdout } = await admin.quorate('plan', '--live');
     t.is(code, 2);

@@ -15,7 +15,7 @@ import type { GuardOptions } from '../runtime/runtime.js';
 import { allowTunnels, runtimeFor } from '../runtime/runtimes.js';
 import { openWorkspace, viewPlan } from '../workspace.js';
 import { uploadCertificates } from './deliver-certificates.js';
-import { refuseRenamedCluster } from './edits/refusals.js';
+import { refuseNewIdentity } from './edits/refusals.js';
 import { deliverBundles, readBundleState } from './kubernetes/bundles.js';
 
 /** What an operation may change. The command catalogue documents these fields. */
@@ -58,7 +58,7 @@ async function fromCurrentDir(
   };
   const guarded = (): Promise<ExitCode> =>
     runtimeFor(plan).driver.guard(options, async () => {
-      if (effects.changesDir && hosts !== 'none') await refuseRenamedCluster(openWorkspace(session, plan));
+      if (effects.changesDir && hosts !== 'none') await refuseNewIdentity(openWorkspace(session, plan));
       // Stopping members has to work with damaged state, too.
       if (effects.dryRun !== true && effects.name !== 'down') {
         await migrateState(dir);

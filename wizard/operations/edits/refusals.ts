@@ -143,7 +143,9 @@ export function throwRefusals(changes: readonly Change[]): void {
   });
 }
 
-/** Any command that writes files would write the new name into them. @throws WizardError `plan-refused` */
-export async function refuseRenamedCluster(workspace: Workspace): Promise<void> {
-  throwRefusals((await findIdentityChanges(workspace)).filter(({ subject }) => subject === 'cluster.name'));
+/** Any command that writes files would write a new name or account into them. @throws WizardError `plan-refused` */
+export async function refuseNewIdentity(workspace: Workspace): Promise<void> {
+  const ofName = (await findIdentityChanges(workspace)).filter(({ subject }) => subject === 'cluster.name');
+  const ofAccount = workspace.planView === 'edited' ? await findAccountChange(workspace) : [];
+  throwRefusals([...ofName, ...ofAccount]);
 }
