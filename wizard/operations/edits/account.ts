@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { readTextIfPresent } from '#pki';
-import { memberTree } from '../../dir/layout.js';
-import { type Member, serviceName } from '../../plan/plan.js';
+import { membersFolder, memberTree } from '../../dir/layout.js';
+import { isFilesOnly, type Member, serviceName } from '../../plan/plan.js';
 import { accountField, formatAccount, serviceAccount } from '../../plan/service-account.js';
 import { otherAccountHint } from '../../runtime/hints.js';
 import { unitFolder } from '../../runtime/host-layout.js';
@@ -34,5 +34,9 @@ export async function findAccountChange(workspace: Workspace): Promise<readonly 
   if (before === undefined || written.includes(formatAccount(serviceAccount(plan)))) return [];
   if (!(await isInstalled(workspace))) return [];
   const effect = `can't be changed, because the cluster was installed with the account ${before}`;
-  return [refusedChange(accountField, effect, otherAccountHint(plan))];
+  // The units may have got that account while the members were unreachable.
+  const ifNeverInstalled = isFilesOnly(plan)
+    ? `. If the hosts have the plan's account, delete each ${serviceName(plan.cluster)}.service in ${join(workspace.dir, membersFolder)}`
+    : '';
+  return [refusedChange(accountField, effect, otherAccountHint(plan) + ifNeverInstalled)];
 }
