@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { listFolder, pathExists } from '#pki';
 import { findExistingPortalFolder } from '../access/records/existing-portal.js';
-import { kitFiles, kitsFolder } from '../dir/layout.js';
+import { kitFiles, kitFolder, kitsFolder } from '../dir/layout.js';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { readWrittenMember } from '../runtime/written.js';
@@ -13,7 +13,7 @@ import type { Artifact } from './kinds.js';
 import { portalArtifacts } from './portal.js';
 
 export interface FileScope {
-  /** Whose kits are updated. The kits of other users are not read, and only created if they are missing. */
+  /** Whose kits are created or updated. The kits of other users are not read. */
   readonly users: readonly string[];
   /** Also updates an existing portal. */
   readonly portal?: boolean;
@@ -41,6 +41,14 @@ async function hasMemberFiles(plan: Plan, dir: string): Promise<boolean> {
   return crls.includes(true) || (await readWrittenMember(dir, plan.members[0]?.name ?? '')) !== undefined;
 }
 
+/** The initial access has the hashes of all planned passwords, so these can't wait for the rest of their kits. */
+function passwordArtifacts(plan: Plan, dir: string, users: readonly User[]): readonly Artifact[] {
+  const names = users.filter(({ password }) => password).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const paths = new Set(names.flatMap((name) => [kitFolder(name), kitFiles(name).password]));
+  return desiredArtifacts(plan, dir, new Set(names)).filter(({ path }) => paths.has(path));
+}
+
 /** Undefined if the plan has never been applied. */
 export async function artifactsInScope(
   plan: Plan,
@@ -49,12 +57,16 @@ export async function artifactsInScope(
 ): Promise<readonly Artifact[] | undefined> {
   if (!(await hasMemberFiles(plan, dir))) return undefined;
   const missing = await listUsersWithoutKit(plan, dir);
-  const users = new Set([...scope.users, ...missing.map(({ name }) => name)]);
-  // The initial access has the hashes of all planned passwords.
-  if (scope.endsAccess) for (const { name, password } of missing) if (!password) users.delete(name);
+  const users = new Set(scope.users);
+  if (missing.some(({ name }) => name === rootUserAndRole)) users.add(rootUserAndRole);
+  if (scope.endsAccess) for (const { name } of missing) users.delete(name);
+  const pending = missing.filter(({ name }) => !users.has(name));
   const ofPortal = (await writesPortal(plan, dir, scope)) ? portalArtifacts(plan).map(({ path }) => path) : [];
   const isInScope = ({ kind, path }: Artifact): boolean =>
     ['authority', 'crl', 'access'].includes(kind) || path.startsWith(kitsFolder) || ofPortal.includes(path);
   const needsCa = ({ kind }: Artifact): boolean => ['authority', 'key-pair', 'certificate', 'copy'].includes(kind);
-  return desiredArtifacts(plan, dir, users).filter((each) => isInScope(each) && !(scope.endsAccess && needsCa(each)));
+  const selected = desiredArtifacts(plan, dir, users).filter(
+    (each) => isInScope(each) && !(scope.endsAccess && needsCa(each)),
+  );
+  return [...selected, ...passwordArtifacts(plan, dir, pending)];
 }

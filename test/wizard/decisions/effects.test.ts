@@ -1,9 +1,9 @@
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { readAccess } from '../../../wizard/access/live.js';
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
-import { memberFiles } from '../../../wizard/dir/layout.js';
+import { kitFiles, memberFiles } from '../../../wizard/dir/layout.js';
 import { openCluster } from '../../../wizard/library/open.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { changesBetween, fingerprintsIn } from '../../support/refusals.js';
@@ -85,6 +85,17 @@ test.serial('a pending edit of a role is mentioned, and neither applied nor an o
     (await root.auth.roleGet('team')).map(({ key }) => `${Buffer.from(key)}`),
     ['/pay/', '/team/'],
   );
+});
+
+test.serial('users whom only the plan has get no certificate from commands for others', async (t) => {
+  const { dir, editPlan, said } = await startTeam(t);
+  editPlan('  users:\n', '$&    - { name: yan, roles: [team] }\n    - { name: zed, roles: [team], password: true }\n');
+  for (const line of ['user add ann --role team', 'role grant team --read /more/', 'user remove bob --yes'])
+    t.notRegex(await said(line), /error:/);
+  const hasCertificate = (name: string): boolean => existsSync(join(dir, kitFiles(name).certificate));
+  t.deepEqual(['ann', 'yan', 'zed'].filter(hasCertificate), ['ann']);
+  await said('apply --yes');
+  t.true(['yan', 'zed'].every(hasCertificate));
 });
 
 for (const [from, to] of [

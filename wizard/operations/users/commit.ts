@@ -1,7 +1,8 @@
 // Makes a decision about access: in the plan, then in the store. Then reads what has changed there.
 
+import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { currentUsername } from '#pki';
+import { currentUsername, pathExists } from '#pki';
 import type { AccessDifference } from '../../access/access-difference.js';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { type RoleReport, reportAccess } from '../../access/desired/report.js';
@@ -16,11 +17,13 @@ import { flattenPhases, planAccessPhases } from '../../access/steps.js';
 import { applyAccessChange, planRoleChange } from '../../access/sync.js';
 import type { FileScope } from '../../artifacts/scope.js';
 import { withRootClient } from '../../client/client.js';
+import { kitFiles } from '../../dir/layout.js';
 import { noEdit } from '../../dir/plan-store.js';
 import type { Reporter, Session } from '../../dir/session.js';
 import { command } from '../../errors/hints.js';
 import { beginWork } from '../../errors/work.js';
 import { checkGatewayUsers } from '../../probes/gateway-user.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { changePlan, type PlanChange } from '../change-plan.js';
@@ -106,9 +109,12 @@ function warnOfPendingEdits(report: Reporter, decision: AccessDecision, { facts 
 }
 
 /** Each kit's README lists the permissions of its user. */
-function usersWithChangedKits({ state, users, roles }: AccessDecision): readonly string[] {
+async function usersWithChangedKits(dir: string, { state, users, roles }: AccessDecision): Promise<readonly string[]> {
   const holders = state.plan.access.users.filter((user) => user.roles.some((role) => roles.has(role)));
-  return [...users.keys(), ...holders.map(({ name }) => name)];
+  const withKit = await mapConcurrent(holders, async ({ name }) =>
+    (await pathExists(join(dir, kitFiles(name).certificate))) ? [name] : [],
+  );
+  return [...users.keys(), ...withKit.flat()];
 }
 
 /**
@@ -128,7 +134,7 @@ export async function commitAccess(
     explain: invalidUserError,
     ...others,
     edit: (text, plan) => planEditOf(decision)(edit(text, plan), plan),
-    scope: { users: usersWithChangedKits(decision), portal, endsAccess },
+    scope: { users: await usersWithChangedKits(dir, decision), portal, endsAccess },
     async prepare(next) {
       const gaining = [...granted].flatMap(([user, roles]) => (roles.length > 0 ? user : []));
       await checkGatewayUsers(next, gaining);
