@@ -1,8 +1,8 @@
 import { readMemberPid } from '../../dir/pid-files.js';
 import { WizardError } from '../../errors/errors.js';
-import { isIpAddress, isUnspecified } from '../../plan/address.js';
+import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { clientUrl, listenAddress, peerListenAddress, peerUrl, quorumSize } from '../../plan/plan.js';
+import { clientUrl, listenAddress, peerHostOf, peerListenAddress, peerUrl, quorumSize } from '../../plan/plan.js';
 import { probePort } from '../ports.js';
 import { knownAddress } from './known-members.js';
 
@@ -40,6 +40,8 @@ export async function checkNewPorts(member: Member, before: Member): Promise<voi
   const sockets = (each: Member) => [
     { host: listenAddress(each), port: each.clientPort },
     { host: peerListenAddress(each), port: each.peerPort },
+    // See `ownListeners`.
+    ...[peerHostOf(each)].filter(isLoopback).map((host) => ({ host, port: each.clientPort })),
   ];
   // `localhost` and 0.0.0.0 may stand for a socket that the member has now.
   const isSpecific = (host: string): boolean => isIpAddress(host) && !isUnspecified(host);

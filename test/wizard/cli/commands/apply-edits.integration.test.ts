@@ -44,7 +44,7 @@ judge('etcdctl', 'tmux').serial('apply --set changes the plan only together with
   t.notRegex(await done(set), /updated|restart/);
   await done('apply --yes --set pki.certDays=400');
   t.regex(readPlan(), /certDays: 400/);
-  await done('apply --yes --set access.users[app]=null');
+  await done('apply --yes --set access.users[0]=null');
   t.true((await inKit(kit, 'app', 'etcdctl put /new/a 2')).failed);
 });
 
