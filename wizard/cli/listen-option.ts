@@ -47,10 +47,11 @@ const editsBelow = (path: FieldEdit['path'], fields: object): FieldEdit[] =>
 /** Peers stay on the loopback address, where such a member also keeps serving the existing kits. */
 function memberFields(member: Member, { host, listen }: LocalAddress): object {
   const peerHost = peerHostOf(member);
-  if (peerHost === host) return { host, listen, peerHost: undefined };
-  if (member.peerHost !== undefined || isLoopback(peerHost)) return { host, listen, peerHost };
-  // While the members move, they still connect from the old address.
-  return { host, listen, addresses: [...new Set([...member.addresses, member.host])] };
+  const keepsPeerHost = peerHost !== host && (member.peerHost !== undefined || isLoopback(peerHost));
+  const fields = { host, listen, peerHost: keepsPeerHost ? peerHost : undefined };
+  if (member.host === host || isLoopback(member.host)) return fields;
+  // Until it restarts, the member serves its new certificate at the old address.
+  return { ...fields, addresses: [...new Set([...member.addresses, member.host])] };
 }
 
 async function portalEdits({ portal }: Plan, address: LocalAddress): Promise<readonly FieldEdit[]> {
