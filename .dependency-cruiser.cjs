@@ -170,7 +170,8 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^wizard/',
-        pathNot: '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|member-state/added|recovery/runner))\\.ts$',
+        pathNot:
+          '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|member-state/added|recovery/runner))\\.ts$',
       },
       to: matching('^wizard/dir/plan-write'),
     },
