@@ -6,6 +6,7 @@ import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/p
 import { kitFiles, memberFiles } from '../../../wizard/dir/layout.js';
 import { openCluster } from '../../../wizard/library/open.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { runHere } from '../../support/quorate.js';
 import { changesBetween, fingerprintsIn } from '../../support/refusals.js';
 import { createPlan, membersAt, prepareDir, readPlan, run, signal, startStore, writePlan } from './fixtures.js';
 
@@ -96,6 +97,12 @@ test.serial('users whom only the plan has get no certificate from commands for o
   t.deepEqual(['ann', 'yan', 'zed'].filter(hasCertificate), ['ann']);
   await said('apply --yes');
   t.true(['yan', 'zed'].every(hasCertificate));
+});
+
+test.serial('a role in the place of the user is recognized', async (t) => {
+  const { dir } = await startTeam(t);
+  for (const verb of ['grant', 'revoke'])
+    t.regex((await runHere(['user', verb, 'team', 'bob', '--dir', dir])).stderr, /that is a role: name the user first/);
 });
 
 for (const [from, to] of [

@@ -61,7 +61,9 @@ function findHolder({ plan, facts, history, unreachable }: AccessState, name: st
   const [found] = reportAccess(facts, unreachable === undefined, [name]);
   const owner = approved.includes(name) && (found?.owner ?? 'store') === 'store' ? 'request' : found?.owner;
   if (owner !== undefined) return { name, owner, grants: found?.grants ?? [], own: ownRolesOf(plan, facts, name) };
-  const meant = didYouMean(name, [...usersOf(plan).map((user) => user.name), ...approved]);
+  const meant = facts.plan?.roles.has(name)
+    ? 'that is a role: name the user first, and then their roles'
+    : didYouMean(name, [...usersOf(plan).map((user) => user.name), ...approved]);
   throw invalidAnswerError(`there is no user ${quoteValue(name)}`, meant ?? `${command('user list')} shows all users`);
 }
 
@@ -140,8 +142,8 @@ function grantPrefixes(decision: AccessDecision, holder: Holder, request: GrantR
 /** @throws WizardError `answer-refused` */
 export function decideGrant(state: AccessState, request: GrantRequest): AccessDecision {
   const { user, roles, permissions, until } = request;
-  for (const role of roles) if (role !== rootUserAndRole) requireRole(state.plan, role);
   const holder = findHolder(state, user);
+  for (const role of roles) if (role !== rootUserAndRole) requireRole(state.plan, role);
   const decision = new AccessDecision(state);
   if (permissions.length > 0) grantPrefixes(decision, holder, request);
   for (const role of roles) {
