@@ -7,7 +7,7 @@ import { quoteIfNeeded } from '../util/format.js';
 
 /** What each claim says about its subjects. The keys are part of `--json`. */
 const claims = {
-  'kit-works': (users: string) => `the kit of ${users} works`,
+  'kit-works': (users: string) => (users.includes(', ') ? `the kits of ${users} work` : `the kit of ${users} works`),
   'roles-apply': (subjects: string) => `the permissions of ${subjects} are in effect`,
   'certificate-rejected': (owners: string) => `the revoked certificate of ${owners} is rejected`,
   'certificate-unusable': (owners: string) =>

@@ -113,7 +113,7 @@ async function keysToKeep(
 
 export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, ExistingAuthority> = {
   ...keyPairKindBase,
-  called: 'CA',
+  called: 'portal CA',
   title: ({ commonName }) => `key and certificate of ${commonName}`,
   observe: async (dir, artifact) => ({
     ...(await keyPairKindBase.observe(dir, artifact)),

@@ -15,6 +15,7 @@ import { hasAdminFiles } from '../../dir/admin-files.js';
 import { isAdopted } from '../../dir/adoption.js';
 import { membersFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 
@@ -98,7 +99,9 @@ export const holdersOf = ({ store }: AccessFacts, role: string): readonly string
   [...store.users].flatMap(([user, roles]) => (roles.includes(role) ? user : []));
 
 export const notRunningError = (what: string, reason: string): WizardError =>
-  new WizardError('not-running', `${what}: ${reason}`, { hint: 'start the cluster, then run the same command again' });
+  new WizardError('not-running', `${what}: ${reason}`, {
+    hint: `start the cluster, then run the same command again; ${command('status')} says how`,
+  });
 
 /** @throws WizardError `not-running` */
 export function requireStore({ unreachable }: AccessState): void {

@@ -128,13 +128,20 @@ function describeRelease({ id, archive, architecture }: Release): string {
 }
 
 function describeEffects(member: Member, paths: readonly string[], options: InstallerOptions): string[] {
-  const { layout, release, tools } = options;
+  const { plan, layout, release, tools } = options;
   const { account, commandFolder } = layout;
+  const commands = plan.cluster.engine === 'etcd' ? `etcd and its tools${tools ? ', quorate' : ''}` : 'quorate';
   const releases = [release, tools].filter((each) => each !== undefined);
+  const ofUnit = account && [
+    `- creates the system account ${formatAccount(account)}, unless it exists, and makes it the data's owner`,
+    "- renames another installation's unit of the same name, and its drop-ins, to *.before-quorate",
+  ];
   return [
     ...releases.map(describeRelease),
-    ...(commandFolder !== undefined && releases.length > 0 ? [`- links the commands from ${commandFolder}`] : []),
-    ...(account === undefined ? [] : [`- creates the system account ${formatAccount(account)}, unless it exists`]),
+    ...(commandFolder !== undefined && releases.length > 0
+      ? [`- links the commands (${commands}) from ${commandFolder}`]
+      : []),
+    ...(ofUnit ?? []),
     `- creates the data folder ${layout.dataFolder(member)}, and a link into it, ${layout.dataLink}`,
     '- writes these files:',
     ...[...paths, layout.recordFile].sort().map((path) => `    ${path}`),
