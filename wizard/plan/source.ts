@@ -103,7 +103,7 @@ export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more:
 /** Parsing takes a second per half megabyte. Checking this much first rejects most non-plan files within 0.1 s. */
 const headLength = 8 * 1024;
 
-/** Parsing with positions takes some 300 bytes of memory for each byte. */
+/** Parsing with positions takes some 200 bytes of memory for each byte. */
 const maxPlanBytes = 4 * 1024 ** 2;
 /** More errors than truncating a valid plan can cause. */
 const manyMistakes = 50;
