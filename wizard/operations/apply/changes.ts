@@ -106,8 +106,8 @@ export async function listChanges(
   const changes = [
     ...describeFiles(workspace, observed.steps),
     ...((await runtime.driver.manager(dir)) !== 'user' ? findMembershipChanges(workspace, live, observed.added) : []),
-    ...members.changes,
     ...(observed.steps.length + members.changes.length > 0 ? await findLockouts(workspace, live) : []),
+    ...members.changes,
     ...access.changes,
     ...(options.observed === undefined ? await listServiceChanges(workspace, options, phase === manualMembers) : []),
     ...ofPki,
