@@ -105,7 +105,7 @@ test('user approve rejects an invalid request with the reason, and changes nothi
     ['арр', 'writer', /"арр" looks like the name of access\.users\[0\]/],
     ['m1', 'writer', /m1 is also the name of a member/],
     ['root', 'root', /is for root, who already has a key/],
-    ['ann', 'writter', /unknown role "writter"\nhint: did you mean writer\?/],
+    ['ann', 'writter', /unknown role "writter"; nothing was changed\nhint: did you mean writer\?/],
     ['bob', 'writer', /bob\.csr: csr: its signature is invalid/],
   ] as const) {
     const { code, stdout, stderr } = await approve(cluster, folder, name, role);

@@ -49,7 +49,7 @@ for (const engine of enginesOr('etcd')) {
       'role add root --read /a/': /root is built in/,
       'role add all --read /app/*': /no wildcards\nhint: .*--read \/app\/\n/,
       'role add dns --preset cordns': /did you mean coredns/,
-      'role remove shop': /1 user has the role shop: app\nhint: .*quorate user revoke NAME shop/,
+      'role remove shop': /1 user has the role shop: app; nothing was changed\nhint: .*quorate user revoke NAME shop/,
       'user grant app shpo': /did you mean shop/,
       'user grant ap shop': /did you mean app/,
       'user grant app shop --until 2020-01-01': /in the past/,
@@ -78,9 +78,10 @@ for (const engine of enginesOr('etcd')) {
     await done(t, cluster, 'down');
     t.regex(
       await fails(t, cluster, 'role', 'add', 'all', '--preset', 'read-only'),
-      /saved, but the store does not have it yet/,
+      /does not respond.*nothing was changed/,
     );
     await done(t, cluster, 'up', '--detach');
+    await done(t, cluster, 'role', 'add', 'all', '--preset', 'read-only');
     await done(t, cluster, 'user', 'grant', 'app', 'all');
     t.regex((await cluster.run(['access', 'matrix'])).stdout, /^ {2}read every key\n {2}write prefix \/app\/$/m);
   });
