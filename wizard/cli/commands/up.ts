@@ -46,9 +46,11 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
   const { terminal } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
-  const compare = await watchAccess(workspace);
+  // The ports of a stopped cluster may belong to another program.
+  const wasStarted = (await membersWithPidFiles(context.dir)).length > 0;
+  const compare = wasStarted ? await watchAccess(workspace) : undefined;
   const started = await startLocalCluster(workspace, newCluster === true);
-  if (!signal.aborted) reportDifference(terminal, await compare());
+  if (compare !== undefined && !signal.aborted) reportDifference(terminal, await compare());
   if (terminal.isOnScreen) terminal.heading('Connect');
   terminal.snippet(await exampleCommandLines(plan, context));
   if (detach === true) {
