@@ -65,11 +65,15 @@ for (const engine of enginesOr('etcd')) {
     // Two clusters with the same ids and the same number of writes, but different values.
     await done('up -d');
     await done(`snapshot save ${cluster.at('start.db')}`);
+    await done('down');
+    rmSync(cluster.at('data'), { recursive: true });
+    await done(`snapshot restore ${cluster.at('start.db')}`);
+    cpSync(cluster.at('data'), cluster.at('start'), { recursive: true });
     for (const value of ['wrong', 'right']) {
       await done('down');
       if (value === 'right') cpSync(cluster.at('data/m3'), cluster.at('wrong'), { recursive: true });
       rmSync(cluster.at('data'), { recursive: true });
-      await done(`snapshot restore ${cluster.at('start.db')}`);
+      cpSync(cluster.at('start'), cluster.at('data'), { recursive: true });
       await done('up -d');
       await done(`kv put /app/a ${value}`);
     }
