@@ -13,7 +13,7 @@ export interface MemberAvailability {
 
 const alarmRemedies = {
   CORRUPT: 'find the member that differs with etcdctl endpoint hashkv --cluster, and replace it',
-  NOSPACE: 'quorate compact, quorate defrag, then etcdctl alarm disarm',
+  NOSPACE: 'quorate compact and quorate defrag with the same options, then etcdctl alarm disarm',
 } as const;
 
 /** @param repair replaces the advice for a cluster without a plan */

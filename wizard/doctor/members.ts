@@ -117,11 +117,18 @@ export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFin
   ...versionFindings(seen),
 ];
 
+/** Alarms of a kind that Quorate does not know. */
+const unknownAlarmFindings = ({ endpoint, status: { errors, alarms } }: MemberStatusResponse): DoctorFinding[] =>
+  errors
+    .filter((text) => /alarm/i.test(text) && !alarms.some(({ kind }) => text.includes(kind)))
+    .map((text) => doctorErrorFinding('alarm-raised', endpoint, text.slice(0, 200), 'etcdctl alarm list'));
+
 /** With a plan, `findProblems` reports these, as it does for `status`. */
 export const endpointFindings = (seen: readonly MemberStatusResponse[]): DoctorFinding[] => [
   ...availabilityFindings(
     seen.map((each) => ({ where: each.endpoint, lacksLeader: each.status.leader === 0n, alarms: alarmKinds([each]) })),
   ),
+  ...seen.flatMap(unknownAlarmFindings),
   ...separateClusterFindings(seen),
 ];
 

@@ -23,6 +23,7 @@ const seen = (n: number, status: Partial<MemberStatus> = {}, tookMs = 1): Member
     leader: 1n,
     version: '3.6.0',
     errors: [],
+    alarms: [],
     index: 9,
     appliedIndex: 9,
     dbSize: mebibyte,

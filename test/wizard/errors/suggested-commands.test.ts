@@ -20,7 +20,7 @@ const filesWithoutDir = [
 const textsWithoutDir = [
   // For another person, machine or cluster.
   /user renew \.|then runs: quorate user kit/,
-  /on the machine with DIR|who has DIR|member's host|shows its results/,
+  /on the machine with DIR|to the machine with that folder|who has DIR|member's host|shows its results/,
   /in the folder that has it|with its --dir|to a new cluster: etcdctl/,
   /--help|--endpoints|with the same options|without a plan: /,
   /^create certificates with|proxy-client HOST/,
