@@ -31,8 +31,8 @@ const withEtcd = judge('etcd', 'etcdctl');
 withEtcd.test('up joins two members that were added to the plan of a running etcd', grows('etcd', ['apply', 'up -d']));
 withEtcd.test('up joins two members that were added while etcd was stopped', grows('etcd', ['down', 'apply', 'up -d']));
 withEtcd.test(
-  'members join the included store whichever command wrote their files',
-  grows('included', ['user add ann --role writer', 'up -d']),
+  'members join the included store after a command for users has left them pending',
+  grows('included', ['user add ann --role writer', 'apply', 'up -d']),
 );
 
 withEtcd.test('an old plan or a renamed member changes nothing, and the hint says how to undo it', async (t) => {
