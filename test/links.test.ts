@@ -78,7 +78,7 @@ test('the pages that hints name exist', (t) => {
 test('the source files and folders that pages name exist', (t) => {
   const sourcePath = /`((?:bench|cluster|scripts|templates|test|wizard)\/[\w/.-]*(?:\/|\.ts|\.mjs))`/g;
   const missing = pages()
-    .filter((page) => !['CHANGELOG.md', 'docs/reference/conformance.md'].includes(page))
+    .filter((page) => !['CHANGELOG.md', 'test/conformance/README.md'].includes(page))
     .flatMap((page) => {
       const named = [...readFileSync(join(top, page), 'utf8').matchAll(sourcePath)].map(([, path = '']) => path);
       return named.filter((path) => !existsSync(join(top, path))).map((path) => `${page}: ${path}`);

@@ -7,7 +7,7 @@ import { remarked } from './remarks.js';
 import { rows } from './rows.js';
 import { conformanceTable } from './table.js';
 
-const page = new URL('../../../docs/reference/conformance.md', import.meta.url);
+const page = new URL('../../../test/conformance/README.md', import.meta.url);
 const marks = readMarks();
 const nameOf = ({ service, method, option }: (typeof rows)[number]): string =>
   `${service}.${method} ${option}`.trimEnd();

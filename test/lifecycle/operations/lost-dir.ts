@@ -1,4 +1,4 @@
-// DIR is lost or outdated, and the administrator follows docs/how-to/lost-dir.md. Members on this machine would lose their data with it.
+// DIR is lost or outdated, and the administrator follows docs/how-to/administrators.md. Members on this machine would lose their data with it.
 
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -128,7 +128,7 @@ interface ComposeService {
 
 test("the manual's Compose file has the addresses and files that the generated settings name", async (t) => {
   const folder = temporaryFolder(t);
-  const page = readFileSync('docs/how-to/compose.md', 'utf8');
+  const page = readFileSync('docs/how-to/without-ssh.md', 'utf8');
   const words = /^quorate (init .*)/m.exec(page)?.[1]?.split(' ') ?? [];
   t.like(await runHere([...words, '--dir', join(folder, 'quorate')]), { code: 0 });
   const services = Object.values<ComposeService>(parse(codeBlocks(page, 'yaml').join('')).services);

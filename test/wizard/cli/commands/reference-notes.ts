@@ -90,7 +90,7 @@ const notes: Readonly<Record<string, string>> = {
     'Without names it renews what is due, so it can run from cron: [renewal](../how-to/renewal.md#renew-certificates).',
   'cert rotate-ca':
     'Each stage is verified on the running members before the next one begins: [CA rotation](../how-to/ca-rotation.md).',
-  'cert verify': 'What it checks: [certificates](../how-to/certificate-checks.md).',
+  'cert verify': 'What it checks: [certificates](../how-to/certificates.md#check-certificates).',
   'user add':
     'Adds the user to the plan and the store, and writes a certificate and a client kit: [client kits](../how-to/kits.md).',
   'user remove':
