@@ -72,8 +72,7 @@ const notes: Readonly<Record<string, string>> = {
     'Never replaces a key. If it is interrupted, run it again. Files that the plan no longer needs are moved to `DIR/retired/`: [plan file](plan-file.md).',
   up: 'Waits until the members are healthy. Ctrl-C stops those that it started.',
   adopt: 'See [take over a running etcd](../how-to/adopting.md).',
-  doctor:
-    'Works for both engines, and for clusters that Quorate did not set up: [troubleshooting](../how-to/doctor.md).',
+  doctor: 'Works for both engines, and for clusters that Quorate did not set up: [doctor](../how-to/doctor.md).',
   bootstrap:
     'Applies users and roles first and enables auth last. Then it reads everything back, and checks that two requests without permission are rejected.',
   serve: 'Also reads a configuration file in the format of etcd (`--config-file`).',
