@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
 import { temporaryFolder } from '../support/folders.js';
+import { guidePages, serversPage, shellCommandsOf } from '../support/guide.js';
 import { codeBlocks } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
@@ -14,12 +15,6 @@ import { judge } from '../support/required-tools.js';
 // In namespaces of its own: the commands use the default ports, and no member outlives them.
 const isolated = 'unshare --map-root-user --net --pid --fork --kill-child --mount-proc';
 const withTools = judge('etcdctl', 'unshare', 'ip', 'script');
-
-/** On a busy machine, `doctor` warns that members respond slowly. */
-const commandsOf = (page: string): string =>
-  codeBlocks(readFileSync(page, 'utf8'), 'sh')
-    .join('')
-    .replace(/^quorate doctor/m, '$& || [ $? = 2 ]');
 
 /** @returns the screen @throws if a command fails */
 async function run(t: ExecutionContext, commands: string): Promise<string> {
@@ -39,7 +34,7 @@ async function run(t: ExecutionContext, commands: string): Promise<string> {
   const running = execute('script', ['-qec', command, '/dev/null'], {
     cwd: home,
     env,
-    timeout: 360_000,
+    timeout: 540_000,
     killSignal: 'SIGKILL',
   });
   let unanswered = '';
@@ -52,25 +47,17 @@ async function run(t: ExecutionContext, commands: string): Promise<string> {
   return (await running).stdout;
 }
 
+// The README's local cluster takes the place of the servers. test/servers/guide.long.test.ts boots those.
 withTools.serial(
-  "the README's examples print what it shows, and the guide's commands work on its cluster",
+  "the guide's pages and the README's examples run in one folder, and print what they show",
   async (t) => {
     const lines = codeBlocks(readFileSync('README.md', 'utf8'), 'console').join('').split('\n');
     const examples = lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
-    const pages = [
-      'docs/guide/changes.md',
-      'docs/guide/backup.md',
-      'docs/guide/troubleshooting.md',
-      'docs/guide/people.md',
-    ];
-    const screen = await run(t, [...examples, ...pages.map(commandsOf)].join('\n'));
+    t.is(guidePages.length, 7);
+    const commands = guidePages.flatMap((page) => (page === serversPage ? examples : shellCommandsOf(page)));
+    const screen = await run(t, commands.join('\n'));
     for (const shown of lines.filter((line) => !/^[$…]/.test(line)))
       t.true(screen.includes(shown.replace('✔ ', '')), `${shown} is not in:\n${screen}`);
+    t.regex(screen, /^world\r$.*stopped m1, m2, m3.*sh install-NAME\.sh/ms);
   },
 );
-
-withTools.serial('the commands of the tutorial, and those that generate files, succeed', async (t) => {
-  const screen = await run(t, `${commandsOf('docs/guide/getting-started.md')}${commandsOf('docs/guide/files.md')}`);
-  t.regex(screen, /^OK\r$/m);
-  t.regex(screen, /stopped m1, m2, m3.*sh install-NAME\.sh/s);
-});
