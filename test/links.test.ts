@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { manualPath } from '../wizard/version.js';
+import { findDeadLinks } from './support/markdown.js';
 
 const top = fileURLToPath(new URL('../../', import.meta.url));
 const folders = ['docs', 'bench', 'cluster', 'pki', 'templates', 'test', 'wizard'];
@@ -20,33 +21,8 @@ function pages(): readonly string[] {
   ];
 }
 
-const withoutCode = (text: string): string => text.replace(/^ *```.*?^ *```$/gms, '');
-
-/** A heading's anchor, as GitHub makes it. */
-const anchorOf = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}\s_-]/gu, '')
-    .replaceAll(' ', '-');
-
-function anchorsOf(path: string): readonly string[] {
-  const headings = withoutCode(readFileSync(path, 'utf8')).matchAll(/^#+ (.+)$/gm);
-  return [...headings].map(([, heading = '']) => anchorOf(heading));
-}
-
-function isBroken(page: string, link: string): boolean {
-  const [file = '', anchor] = link.split('#');
-  const path = file === '' ? join(top, page) : join(top, dirname(page), file);
-  return !existsSync(path) || (anchor !== undefined && !anchorsOf(path).includes(anchor));
-}
-
 test('links between the pages lead to files and headings that exist', (t) => {
-  const broken = pages().flatMap((page) => {
-    const links = withoutCode(readFileSync(join(top, page), 'utf8')).matchAll(/\]\(([^)\s]+)\)/g);
-    const within = [...links].map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));
-    return within.filter((link) => isBroken(page, link)).map((link) => `${page}: ${link}`);
-  });
-  t.deepEqual(broken, []);
+  t.deepEqual(findDeadLinks(top, pages()), []);
 });
 
 test('the functions that docs/internals/architecture.md follows are where it says', (t) => {
@@ -76,7 +52,7 @@ test('the pages that hints name exist', (t) => {
 });
 
 test('the source files and folders that pages name exist', (t) => {
-  const sourcePath = /`((?:bench|cluster|scripts|templates|test|wizard)\/[\w/.-]*(?:\/|\.ts|\.mjs))`/g;
+  const sourcePath = /`((?:bench|cluster|scripts|templates|test|wizard)\/[\w/.-]*(?:\/|\.ts|\.mjs|\.md))`/g;
   const missing = pages()
     .filter((page) => !['CHANGELOG.md', 'test/conformance/README.md'].includes(page))
     .flatMap((page) => {
