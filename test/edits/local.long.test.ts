@@ -1,9 +1,15 @@
+import { bothEngines, engineOfRow } from '../support/engines.js';
 import { judge } from '../support/required-tools.js';
-import { enginesOfRow } from '../support/size.js';
+import type { Topic } from './row.js';
 import { testTopic } from './run.js';
 import { topics } from './table.js';
 
 const tools = judge('etcd', 'etcdctl', 'curl', 'openssl', 'ss');
 
-for (const [row, topic] of topics.entries())
-  for (const engine of enginesOfRow(row)) testTopic(tools, 'local', engine, topic);
+const differsByEngine = ({ rounds }: Topic): boolean =>
+  rounds.some(({ rows }) => rows.some(({ only }) => only === 'etcd' || only === 'included'));
+
+for (const [row, topic] of topics.entries()) {
+  const engines = differsByEngine(topic) ? bothEngines : [engineOfRow(row)];
+  for (const engine of engines) testTopic(tools, 'local', engine, topic);
+}

@@ -4,13 +4,15 @@ import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { stopMembers } from '../../wizard/runtime/local/member-process.js';
+import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
 import type { TestCluster } from '../support/local-cluster.js';
 import { prepared } from '../support/prepared-cluster.js';
 import { execute } from '../support/programs.js';
 import { judge } from '../support/required-tools.js';
-import { enginesOr } from '../support/size.js';
 import { startApiServer } from './api-server.js';
+
+const engine = testEngine();
 
 const maps = '/api/v1/namespaces/default/configmaps';
 
@@ -47,41 +49,39 @@ async function startKubernetes(
   return async (...args) => (await execute('kubectl', [...connection, ...args], { timeout: 30_000 })).stdout;
 }
 
-for (const engine of enginesOr('included'))
-  judge('kube-apiserver', 'kubectl', 'etcd').serial(
-    `the API server lists and watches the data of a lagging survivor: ${engine}`,
-    async (t) => {
-      const { cluster, done } = await prepared(t, { engine, count: 3 });
-      await done('up -d');
-      const kubectl = await startKubernetes(t, cluster);
-      /** `resourceVersion=0` reads the API server's cache. */
-      const expectNames = async (query: string, expected: string): Promise<number> => {
-        const { items, metadata } = JSON.parse(await kubectl('get', '--raw', `${maps}?${query}`));
-        const names = items
-          .map((item: { metadata: { name: string } }) => item.metadata.name)
-          .sort()
-          .join();
-        if (names !== expected) throw new Error(`it lists ${names}, and not ${expected}`);
-        return Number(metadata.resourceVersion);
-      };
-      await retry(() => kubectl('get', '--raw', '/readyz'));
-      await retry(() => kubectl('create', 'configmap', 'old'));
-      await done('status');
-      await stopMembers(cluster.dir, ['m3']);
-      await retry(() => kubectl('create', 'configmap', 'lost'));
-      await kubectl('delete', 'configmap', 'old');
-      const seen = await retry(() => expectNames('resourceVersion=0', 'lost'));
-      await stopMembers(cluster.dir, ['m1', 'm2']);
-      for (const name of ['m1', 'm2']) rmSync(cluster.at(`data/${name}`), { recursive: true });
+judge('kube-apiserver', 'kubectl', 'etcd').serial(
+  `the API server lists and watches the data of a lagging survivor: ${engine}`,
+  async (t) => {
+    const { cluster, done } = await prepared(t, { engine, count: 3 });
+    await done('up -d');
+    const kubectl = await startKubernetes(t, cluster);
+    /** `resourceVersion=0` reads the API server's cache. */
+    const expectNames = async (query: string, expected: string): Promise<number> => {
+      const { items, metadata } = JSON.parse(await kubectl('get', '--raw', `${maps}?${query}`));
+      const names = items
+        .map((item: { metadata: { name: string } }) => item.metadata.name)
+        .sort()
+        .join();
+      if (names !== expected) throw new Error(`it lists ${names}, and not ${expected}`);
+      return Number(metadata.resourceVersion);
+    };
+    await retry(() => kubectl('get', '--raw', '/readyz'));
+    await retry(() => kubectl('create', 'configmap', 'old'));
+    await done('status');
+    await stopMembers(cluster.dir, ['m3']);
+    await retry(() => kubectl('create', 'configmap', 'lost'));
+    await kubectl('delete', 'configmap', 'old');
+    const seen = await retry(() => expectNames('resourceVersion=0', 'lost'));
+    await stopMembers(cluster.dir, ['m1', 'm2']);
+    for (const name of ['m1', 'm2']) rmSync(cluster.at(`data/${name}`), { recursive: true });
 
-      t.regex(await done('recover --yes'), /raised the revision/);
-      const cached = await retry(() => expectNames('resourceVersion=0', 'old'));
-      t.true(cached > seen + 1_000_000);
-      await kubectl('create', 'configmap', 'new');
-      await expectNames('', 'new,old');
-      const watch = (from: number) =>
-        kubectl('get', '--raw', `${maps}?watch=1&timeoutSeconds=2&resourceVersion=${from}`);
-      t.like(JSON.parse(await watch(cached)), { type: 'ADDED', object: { metadata: { name: 'new' } } });
-      t.like(JSON.parse(await watch(seen)), { type: 'ERROR', object: { reason: 'Expired' } });
-    },
-  );
+    t.regex(await done('recover --yes'), /raised the revision/);
+    const cached = await retry(() => expectNames('resourceVersion=0', 'old'));
+    t.true(cached > seen + 1_000_000);
+    await kubectl('create', 'configmap', 'new');
+    await expectNames('', 'new,old');
+    const watch = (from: number) => kubectl('get', '--raw', `${maps}?watch=1&timeoutSeconds=2&resourceVersion=${from}`);
+    t.like(JSON.parse(await watch(cached)), { type: 'ADDED', object: { metadata: { name: 'new' } } });
+    t.like(JSON.parse(await watch(seen)), { type: 'ERROR', object: { reason: 'Expired' } });
+  },
+);

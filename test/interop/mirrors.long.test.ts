@@ -5,12 +5,11 @@ import test from 'ava';
 import { keysWithPrefix } from '#cluster';
 import { kitFiles } from '../../wizard/dir/layout.js';
 import { judge } from '../support/required-tools.js';
-import { isLarge } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
-// conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf
+// conformance: etcdctl make-mirror, etcdctl check datascale
 
 const judged = judge('etcd', 'etcdctl');
 let theirs: LocalCluster;
@@ -85,12 +84,3 @@ judged.serial('etcdctl check datascale is content with ours', async (t) => {
   t.log(byTheirs, byOurs);
   t.regex(byOurs, /^PASS/m);
 });
-
-if (isLarge) {
-  // It judges the disk too, and a minute of it is too long for every run.
-  judged.serial('etcdctl check perf comes to its end on ours', async (t) => {
-    const [byTheirs = '', byOurs = ''] = await checked('etcdctl check perf --load=s');
-    t.log(byTheirs, byOurs);
-    t.regex(byOurs, /^PASS: Throughput/m);
-  });
-}

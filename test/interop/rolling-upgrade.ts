@@ -2,7 +2,6 @@ import test from 'ava';
 import { version } from '../../wizard/version.js';
 import { quorate } from '../support/quorate.js';
 import { type Release, releasedMain } from '../support/released.js';
-import { sized } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
@@ -21,7 +20,7 @@ export const rollingUpgrade = test.macro<[commit: Release, release: string]>({
     const { rows } = await copyOf(cluster, 'm1', '/app/old/');
     t.is(rows.length, 300);
 
-    const writers = new Writers(cluster, '/app/new/', 4, 1, sized(100, 0));
+    const writers = new Writers(cluster, '/app/new/', 4, 1, 100);
     try {
       for (const member of cluster.members) {
         await writers.progress(100);

@@ -3,7 +3,6 @@ import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { main, runHere } from '../support/quorate.js';
-import { isLarge } from '../support/size.js';
 import { hintOf, pendingCommand } from './instructions.js';
 import { digest, digests, execute, type Output, readTree } from './processes.js';
 import type { Site } from './site.js';
@@ -48,8 +47,6 @@ export interface RunOptions {
 }
 
 const killHook = new URL('kill-hook.js', import.meta.url).href;
-/** Sharing a process is several times faster, but hides what a command leaves to its exit. */
-const alwaysStartsProcess = isLarge;
 const maxAttempts = 4;
 /** Members' data and logs change while no command runs. */
 const volatilePaths = /\/(data|run)$|-lock$/;
@@ -85,7 +82,7 @@ export class Operator {
     const killAt = killable === true ? this.killAt : undefined;
     const node = (killAt ?? killAfter) === undefined ? [] : ['--import', killHook];
     const began = performance.now();
-    const needsProcess = this.main !== main || node.length > 0 || environment !== undefined || alwaysStartsProcess;
+    const needsProcess = this.main !== main || node.length > 0 || environment !== undefined;
     const output = !needsProcess
       ? await this.#site.runCommand(args, dir)
       : await execute(this.#site.onAdminMachine(process.execPath, ...node, this.main, ...args), {

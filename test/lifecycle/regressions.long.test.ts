@@ -1,16 +1,18 @@
 import { onServers } from '../servers/servers.js';
-import { type Judge, judge, whenLarge } from '../support/required-tools.js';
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
+import { type Judge, judge } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
 import { describeFailure } from './trials.js';
 
-// Sequences that violated an invariant. In a small run, written-servers.long.test.ts has the sequences on servers.
+// Sequences that violated an invariant.
+
+const engine = testEngine();
 
 const needs: Readonly<Record<SiteKind, Judge>> = {
   local: judge('etcd', 'etcdctl', 'curl'),
-  servers: whenLarge(onServers),
+  servers: onServers,
 };
 
 function replay(site: SiteKind, title: string, text: string): void {
@@ -29,12 +31,11 @@ replay(
   'renewing all certificates does not undo a revocation',
   'included 1: revoke ann unspecified; renew all',
 );
-for (const engine of enginesOr('included'))
-  replay(
-    'local',
-    `new keys end the certificates that the previous release left unrecorded: ${engine}`,
-    `${engine} 1 portal released: renew-kit bob; restore; revoke bob unspecified; upgrade; rotate new-keys; finish`,
-  );
+replay(
+  'local',
+  `new keys end the certificates that the previous release left unrecorded: ${engine}`,
+  `${engine} 1 portal released: renew-kit bob; restore; revoke bob unspecified; upgrade; rotate new-keys; finish`,
+);
 replay(
   'servers',
   'certificates and the CA change while members run different releases',
@@ -57,38 +58,42 @@ replay(
   'etcd 1 portal: prune-user ann; request ann reader',
 );
 replay('local', 'settings outlast a restore', 'included 3: configure 100000; restore; configure 200000');
-replay('servers', 'DIR/run is not needed', 'etcd 3: configure 100000; delete-run; revoke ann unspecified; deploy');
-replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');
-replay('servers', "the portal's member can be replaced", 'included 3 portal: lose-disk m1; repair; renew-kit bob');
+replay(
+  'servers',
+  'one of two members can be replaced, also without DIR/run',
+  'etcd 2: delete-run; replace-member m1 here',
+);
+replay(
+  'servers',
+  "the portal's member is replaced if it loses its disk after a restore",
+  'included 3 portal: restore; lose-disk m1; repair; renew-kit bob',
+);
 replay(
   'servers',
   'the host of a former member can be used again',
   'included 3: stop-host m2; remove-member m2; add-member m4',
 );
-replay('servers', 'a lost disk is recognised after a restore', 'included 3: restore; lose-disk m1; repair');
 replay(
   'local',
   'an approved user is told to renew during a rotation',
   'included 1 portal: request cy writer; rotate; finish',
 );
 replay('servers', 'members that restart without their data count as lost', 'included 3: restore; lose-majority m3');
-for (const engine of enginesOr('etcd'))
-  replay(
-    'servers',
-    `backups and the copy of DIR outlast a rotation: ${engine}`,
-    `${engine} 3 portal: host-upkeep; rotate; pull; finish; stop-host m2; host-upkeep; old-copy deploy; lose-majority m3`,
-  );
+replay(
+  'servers',
+  `backups and the copy of DIR outlast a rotation: ${engine}`,
+  `${engine} 3 portal: host-upkeep; rotate; pull; finish; stop-host m2; host-upkeep; old-copy deploy; lose-majority m3`,
+);
 replay(
   'local',
   'a user whom 0.1.0 pruned does not return with a restore',
   'included 1 released: prune-user ann; upgrade; restore',
 );
-for (const engine of enginesOr('included'))
-  replay(
-    'local',
-    `${engine}: a leaked password stays replaced after a restore`,
-    `${engine} 1: add-user cy writer password; save; revoke cy key-compromise kill@6; restore; renew cy; prune-user cy`,
-  );
+replay(
+  'local',
+  `${engine}: a leaked password stays replaced after a restore`,
+  `${engine} 1: add-user cy writer password; save; revoke cy key-compromise kill@6; restore; renew cy; prune-user cy`,
+);
 replay(
   'local',
   'users who were added, invited or removed during a rotation stay so when it is cancelled',

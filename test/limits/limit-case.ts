@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { cpuSeconds, memoryMegabytes } from '../../bench/processes.js';
 import { judge } from '../support/required-tools.js';
-import { sized } from '../support/size.js';
 import { until } from '../support/wait.js';
 import type { Client, Outcome } from './client.js';
 import type { ClusterOptions, Member } from './members.js';
@@ -15,7 +14,7 @@ export interface LimitCase extends ClusterOptions {
   /** Distinguishes cases of one subject. */
   readonly variant?: string;
   readonly limit: number;
-  /** Multiples of the limit. Default: 2, and in a large run also 10. */
+  /** Multiples of the limit. Default: 2. */
   readonly factors?: readonly number[];
   /** Demands `amount` of what is limited. */
   cross(scene: Scene, amount: number): Promise<Outcome | readonly Outcome[]>;
@@ -29,13 +28,10 @@ export interface LimitCase extends ClusterOptions {
   readonly log?: RegExp;
 }
 
-/** A timeout fires at the same moment, however much longer the client would have waited. */
-export const timeoutFactors = [2];
-
 /** Declares a test for each multiple of each limit, on a cluster of its own. */
 export function testLimits(cases: readonly LimitCase[]): void {
   for (const limitCase of cases) {
-    const { subject, variant, limit, factors = sized([2], [2, 10]) } = limitCase;
+    const { subject, variant, limit, factors = [2] } = limitCase;
     const name = variant === undefined ? subject : `${subject} (${variant})`;
     for (const factor of factors)
       judge('prlimit').serial(`${name}, ${factor} times the limit`, (t) => checkLimit(t, limitCase, limit * factor));

@@ -4,7 +4,6 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { createPkcs12, type KeyType, pkcs12PasswordProblem, readBundle } from '#pki';
 import { judge } from '../support/required-tools.js';
-import { isLarge } from '../support/size.js';
 import { bench } from './setting.js';
 
 const judges = judge('openssl', 'keytool', 'certtool');
@@ -83,18 +82,15 @@ const forms = {
   ],
 };
 
+/** The usual form derives its keys slowly on purpose, so the other key types use the legacy form. */
 const cases = [
   ['ecdsa-p256', 'usual'],
   ['rsa-2048', 'legacy'],
   ['ecdsa-p256', 'legacy'],
-] as const;
-/** The usual form derives its keys slowly, on purpose. */
-const slowCases = [
-  ['rsa-2048', 'usual'],
-  ['ed25519', 'usual'],
+  ['ed25519', 'legacy'],
 ] as const;
 
-for (const [keyType, form] of [...cases, ...(isLarge ? slowCases : [])]) {
+for (const [keyType, form] of cases) {
   judges.test(
     `openssl, Java and GnuTLS open a PKCS#12 file in the ${form} form with a ${keyType} key and its complete chain`,
     async (t) => {

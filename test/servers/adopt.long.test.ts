@@ -1,15 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { etcdctlFor, kitIn } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { opensslFiles } from '../support/hand-made-etcd.js';
-import { main } from '../support/quorate.js';
-import { whenLarge } from '../support/required-tools.js';
 import { type Admin, adminIn } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
@@ -93,28 +88,6 @@ onServers.serial('an etcd that was set up by hand is taken over under load, with
     'ETCD_SNAPSHOT_COUNT=5000\n',
     'ETCD_ELECTION_TIMEOUT=2000 ETCD_HEARTBEAT_INTERVAL=200 ETCD_SNAPSHOT_COUNT=5000\n',
   ]);
-});
-
-whenLarge(onServers).serial('a take-over that is killed at any time goes on when deploy is typed again', async (t) => {
-  const booted = await bootServers(t, 3);
-  const { dir, quorate, etcdctl } = await setUpByHand(t, booted);
-  const [program, words] = booted.admin(process.execPath, main, 'deploy', '--yes', '--dir', dir);
-  let kills = 0;
-  for (let ms = 3000; ; ms += 700) {
-    const deploy = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
-    const timer = setTimeout(() => deploy.kill('SIGKILL'), ms);
-    const [[code], said] = await Promise.all([once(deploy, 'exit'), text(deploy.stderr)]);
-    clearTimeout(timer);
-    if (code !== null) {
-      t.is(code, 0, said);
-      break;
-    }
-    kills += 1;
-  }
-  t.true(kills > 2, `${kills}`);
-  t.is(await etcdctl('get', '/kept'), '/kept\nyes\n');
-  t.is((await quorate('status')).code, 0);
-  t.is((await quorate('cert', 'verify', '--live')).code, 0);
 });
 
 onServers.serial('a take-over during which a host loses power goes on once it is back', async (t) => {

@@ -5,9 +5,11 @@ import { Cluster } from '../edits/cluster.js';
 import { add, set } from '../edits/edit.js';
 import { checkOneCluster, clientUrl, oldKit, quotas, request, servedCertificate } from '../edits/observe.js';
 import { applyLive, checkConverged, startCluster } from '../edits/run.js';
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
 import { until } from '../support/wait.js';
 import { onServersWith } from './servers.js';
+
+const engine = testEngine();
 
 const tools = onServersWith('etcdctl', 'curl', 'openssl', 'ss');
 const writer = fileURLToPath(new URL('../edits/writer-process.js', import.meta.url));
@@ -31,36 +33,35 @@ async function writeDuring(cluster: Cluster, work: () => Promise<unknown>): Prom
   return Number(await printed);
 }
 
-for (const engine of enginesOr('etcd'))
-  tools.serial(
-    `${engine}: one apply adds two members, a setting and a SAN, narrows a role, and loses no write`,
-    async (t) => {
-      const cluster = await Cluster.create(t, 'servers', engine, 2);
-      const prefix = 'access.roles[writer].permissions[0].prefix';
-      await cluster.edit([set(prefix, '/')]);
-      await startCluster(cluster);
-      await request(cluster, oldKit(cluster, 'app'), 'put /other x');
+tools.serial(
+  `${engine}: one apply adds two members, a setting and a SAN, narrows a role, and loses no write`,
+  async (t) => {
+    const cluster = await Cluster.create(t, 'servers', engine, 2);
+    const prefix = 'access.roles[writer].permissions[0].prefix';
+    await cluster.edit([set(prefix, '/')]);
+    await startCluster(cluster);
+    await request(cluster, oldKit(cluster, 'app'), 'put /other x');
 
-      await cluster.edit([
-        add('members', { name: 'm4', ...cluster.site.memberFields(3) }),
-        add('members', { name: 'm5', ...cluster.site.memberFields(4) }),
-        set('cluster.settings[quota-backend-bytes]', 3 * 2 ** 30),
-        add('members[m1].addresses', 'store.example'),
-        set(prefix, '/app/'),
-      ]);
-      await cluster.quorate(['plan', '--live'], 2);
-      const count = await writeDuring(cluster, () => cluster.quorate(applyLive));
-      t.log(`${count} acknowledged writes`);
-      t.true(count > 0, 'every put is acknowledged');
+    await cluster.edit([
+      add('members', { name: 'm4', ...cluster.site.memberFields(3) }),
+      add('members', { name: 'm5', ...cluster.site.memberFields(4) }),
+      set('cluster.settings[quota-backend-bytes]', 3 * 2 ** 30),
+      add('members[m1].addresses', 'store.example'),
+      set(prefix, '/app/'),
+    ]);
+    await cluster.quorate(['plan', '--live'], 2);
+    const count = await writeDuring(cluster, () => cluster.quorate(applyLive));
+    t.log(`${count} acknowledged writes`);
+    t.true(count > 0, 'every put is acknowledged');
 
-      await cluster.expectPlannedMembers();
-      await checkOneCluster(cluster);
-      const acknowledged = Array.from({ length: count }, (_, index) => String(index)).sort();
-      for (const values of await readWritten(cluster))
-        t.deepEqual(values.trim().split('\n'), acknowledged, 'every member has every write');
-      t.deepEqual(await quotas(cluster), [3, 3, 3, 3, 3]);
-      t.is((await servedCertificate(cluster, cluster.member('m1'))).checkHost('store.example'), 'store.example');
-      await request(cluster, oldKit(cluster, 'app'), 'put /other x', 'denied');
-      await checkConverged(cluster);
-    },
-  );
+    await cluster.expectPlannedMembers();
+    await checkOneCluster(cluster);
+    const acknowledged = Array.from({ length: count }, (_, index) => String(index)).sort();
+    for (const values of await readWritten(cluster))
+      t.deepEqual(values.trim().split('\n'), acknowledged, 'every member has every write');
+    t.deepEqual(await quotas(cluster), [3, 3, 3, 3, 3]);
+    t.is((await servedCertificate(cluster, cluster.member('m1'))).checkHost('store.example'), 'store.example');
+    await request(cluster, oldKit(cluster, 'app'), 'put /other x', 'denied');
+    await checkConverged(cluster);
+  },
+);

@@ -1,57 +1,57 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { whenLarge } from '../support/required-tools.js';
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
+
+// deploy-journey.long.test.ts has the included store.
+const engine = testEngine('etcd');
 
 const whatIsLeft =
   'ls -A /opt /usr/local/bin /etc/quorate /var/lib/quorate /var/lib/etcd /etc/systemd/system/{quorate,etcd}* 2>/dev/null || true';
 
-for (const engine of enginesOr('etcd')) {
-  whenLarge(onServers).test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
-    const booted = await bootServers(t, 4);
-    const [h1, h2, h3, h4] = booted.servers;
-    const { dir, quorate, done } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);
-    const program = programOf(engine);
-    await done('deploy', '--yes', ...program);
+onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 4);
+  const [h1, h2, h3, h4] = booted.servers;
+  const { dir, quorate, done } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);
+  const program = programOf(engine);
+  await done('deploy', '--yes', ...program);
 
-    await done('user', 'add', 'guest', '--role', 'writer');
-    t.is((await quorate('kv', 'put', '/app/x', '1', '--as', 'guest')).code, 0);
-    await done('cert', 'revoke', 'guest', '--yes');
-    t.is((await quorate('kv', 'put', '/app/x', '2', '--as', 'guest')).code, 1);
-    await done('user', 'remove', 'guest', '--yes');
+  await done('user', 'add', 'guest', '--role', 'writer');
+  t.is((await quorate('kv', 'put', '/app/x', '1', '--as', 'guest')).code, 0);
+  await done('cert', 'revoke', 'guest', '--yes');
+  t.is((await quorate('kv', 'put', '/app/x', '2', '--as', 'guest')).code, 1);
+  await done('user', 'remove', 'guest', '--yes');
 
-    if (engine === 'etcd') {
-      // An empty host would get the version of the others.
-      process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
-      const [version] = /[\d.]+/.exec(await h1.run('etcd --version')) ?? [];
-      const { stderr } = await quorate('member', 'add', 'm4', h4.address, '--yes');
-      t.regex(stderr, new RegExp(`can't download http://10.78.0.1/v${version}/.*\nhint: .*--etcd FILE`));
-    }
-    t.regex(
-      await done('member', 'add', 'm4', `admin@${h4.name}`, '--yes', ...program),
-      /m4 has joined the cluster as a voter/,
-    );
-    await done('member', 'remove', 'm1', '--yes');
-    t.notRegex((await quorate('member', 'list')).stdout, /^m1 /m);
-    const plan = join(dir, 'quorate.yaml');
-    const text = await readFile(plan, 'utf8');
-    // Most of them move.
-    const moved = /host: (10\.78\.0\.1[23])\b/g;
-    await writeFile(plan, text.replace(moved, 'host: $1, clientPort: 12379, peerPort: 12380'));
-    await done('deploy', '--yes');
-    t.regex((await quorate('status')).stdout, /healthy\n[\s\S]*\.12:12379[\s\S]*\.13:12379/);
+  if (engine === 'etcd') {
+    // An empty host would get the version of the others.
+    process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
+    const [version] = /[\d.]+/.exec(await h1.run('etcd --version')) ?? [];
+    const { stderr } = await quorate('member', 'add', 'm4', h4.address, '--yes');
+    t.regex(stderr, new RegExp(`can't download http://10.78.0.1/v${version}/.*\nhint: .*--etcd FILE`));
+  }
+  t.regex(
+    await done('member', 'add', 'm4', `admin@${h4.name}`, '--yes', ...program),
+    /m4 has joined the cluster as a voter/,
+  );
+  await done('member', 'remove', 'm1', '--yes');
+  t.notRegex((await quorate('member', 'list')).stdout, /^m1 /m);
+  const plan = join(dir, 'quorate.yaml');
+  const text = await readFile(plan, 'utf8');
+  // Most of them move.
+  const moved = /host: (10\.78\.0\.1[23])\b/g;
+  await writeFile(plan, text.replace(moved, 'host: $1, clientPort: 12379, peerPort: 12380'));
+  await done('deploy', '--yes');
+  t.regex((await quorate('status')).stdout, /healthy\n[\s\S]*\.12:12379[\s\S]*\.13:12379/);
 
-    const snapshot = join(dir, 'backup.db');
-    await done('snapshot', 'save', snapshot);
-    await done('kv', 'put', '/app/x', '3');
-    await done('snapshot', 'restore', snapshot, '--yes');
-    t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\n1\n');
-    const checked = await quorate('doctor');
-    t.not(checked.code, 1, checked.stdout);
+  const snapshot = join(dir, 'backup.db');
+  await done('snapshot', 'save', snapshot);
+  await done('kv', 'put', '/app/x', '3');
+  await done('snapshot', 'restore', snapshot, '--yes');
+  t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\n1\n');
+  const checked = await quorate('doctor');
+  t.not(checked.code, 1, checked.stdout);
 
-    await done('deploy', '--remove', '--data', '--yes');
-    t.is(await h3.run(whatIsLeft), '/opt:\n\n/usr/local/bin:\n');
-  });
-}
+  await done('deploy', '--remove', '--data', '--yes');
+  t.is(await h3.run(whatIsLeft), '/opt:\n\n/usr/local/bin:\n');
+});

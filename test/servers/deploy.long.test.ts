@@ -4,65 +4,46 @@ import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
+import { testEngine } from '../support/engines.js';
 import { main } from '../support/quorate.js';
-import { whenLarge } from '../support/required-tools.js';
-import { enginesOr } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-import { underLoad } from './under-load.js';
 
-for (const engine of enginesOr('etcd')) {
-  whenLarge(onServers).test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
-    const servers = await bootServers(t, 3);
-    const { dir, quorate, done } = await adminOf(t, servers, engine);
-    await done('deploy', '--yes', ...programOf(engine));
-    await underLoad(t, servers, dir, async () => {
-      await done('cert', 'renew', '--all', '--yes');
-      await done('deploy', '--restart', '--yes');
-      // A removed member answers for another second, which the next step may or may not see.
-      for (const name of ['m2', 'm1', 'm2']) await done('member', 'replace', name, '--yes');
-      await done('cert', 'rotate-ca');
-      await done('cert', 'rotate-ca', '--finish');
-    });
-    const { code, stdout } = await quorate('doctor');
-    // Slow answers are a warning, and a busy machine gives them.
-    t.not(code, 1, stdout);
-  });
+const engine = testEngine();
 
-  onServers.test(`unfit hosts are named before any is changed, and a script needs no ssh: ${engine}`, async (t) => {
-    const servers = await bootServers(t, 3);
-    const { dir, quorate } = await adminOf(t, servers, engine);
-    const [unit, program] = [serviceName({ engine }), programOf(engine)];
-    const [h1, h2, h3] = servers.servers;
-    await h1.run(
-      `nohup python3 -m http.server 2379 >/dev/null 2>&1 & mkdir /var/lib/${unit} && touch /var/lib/${unit}/something`,
-    );
-    // A disk of its own has this folder.
-    await h2.run(`rm /etc/sudoers.d/admin; mkdir -p /var/lib/${unit}/lost+found`);
-    await h3.stop();
-    const unreachable = await quorate('deploy', '--yes', ...program);
-    t.is(unreachable.code, 1);
-    t.regex(unreachable.stderr, /2 hosts can't be used; nothing was changed:/);
-    t.regex(unreachable.stderr, / {2}m2: can't become root there: /);
-    t.regex(unreachable.stderr, / {2}m3: connect to host 10\.78\.0\.13 port 22: /);
-    const unfit = await quorate('deploy', 'm1', '--yes', ...program);
-    t.is(unfit.code, 1);
-    t.regex(unfit.stderr, / {2}m1: \/var\/lib\/\w+ has data of another installation\n {2}m1: port 2379 is in use/);
+onServers.test(`unfit hosts are named before any is changed, and a script needs no ssh: ${engine}`, async (t) => {
+  const servers = await bootServers(t, 3);
+  const { dir, quorate } = await adminOf(t, servers, engine);
+  const [unit, program] = [serviceName({ engine }), programOf(engine)];
+  const [h1, h2, h3] = servers.servers;
+  await h1.run(
+    `nohup python3 -m http.server 2379 >/dev/null 2>&1 & mkdir /var/lib/${unit} && touch /var/lib/${unit}/something`,
+  );
+  // A disk of its own has this folder.
+  await h2.run(`rm /etc/sudoers.d/admin; mkdir -p /var/lib/${unit}/lost+found`);
+  await h3.stop();
+  const unreachable = await quorate('deploy', '--yes', ...program);
+  t.is(unreachable.code, 1);
+  t.regex(unreachable.stderr, /2 hosts can't be used; nothing was changed:/);
+  t.regex(unreachable.stderr, / {2}m2: can't become root there: /);
+  t.regex(unreachable.stderr, / {2}m3: connect to host 10\.78\.0\.13 port 22: /);
+  const unfit = await quorate('deploy', 'm1', '--yes', ...program);
+  t.is(unfit.code, 1);
+  t.regex(unfit.stderr, / {2}m1: \/var\/lib\/\w+ has data of another installation\n {2}m1: port 2379 is in use/);
 
-    const scripts = await quorate('deploy', '--script', join(dir, 'scripts'), ...program);
-    t.is(scripts.code, 0, scripts.stderr);
-    await copyFile(join(dir, 'scripts/install-m2.sh'), `${h2.disk}/root/install.sh`);
-    t.regex(
-      await h2.run(`sh install.sh && systemctl is-active ${unit} && ${unit} --version`),
-      / runs: [\s\S]*\nactive\n.*\d/,
-    );
-    // Data that is kept can be used again.
-    t.regex(await h2.run('sh install.sh --uninstall && sh install.sh'), /removed m2\n[\s\S]* runs: /);
-    t.regex(await h2.run('sh install.sh --uninstall --data; ls -A /var/lib /opt'), /removed its data/);
-  });
-}
+  const scripts = await quorate('deploy', '--script', join(dir, 'scripts'), ...program);
+  t.is(scripts.code, 0, scripts.stderr);
+  await copyFile(join(dir, 'scripts/install-m2.sh'), `${h2.disk}/root/install.sh`);
+  t.regex(
+    await h2.run(`sh install.sh && systemctl is-active ${unit} && ${unit} --version`),
+    / runs: [\s\S]*\nactive\n.*\d/,
+  );
+  // Data that is kept can be used again.
+  t.regex(await h2.run('sh install.sh --uninstall && sh install.sh'), /removed m2\n[\s\S]* runs: /);
+  t.regex(await h2.run('sh install.sh --uninstall --data; ls -A /var/lib /opt'), /removed its data/);
+});
 
-whenLarge(onServers).test(
+onServers.test(
   'a deploy that is killed at any time goes on when it is typed again, from a folder with any name',
   async (t) => {
     const booted = await bootServers(t, 3);

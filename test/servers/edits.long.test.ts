@@ -1,7 +1,7 @@
 import type { Topic } from '../edits/row.js';
 import { testTopic } from '../edits/run.js';
 import { topics } from '../edits/table.js';
-import { enginesOfRow, isLarge } from '../support/size.js';
+import { engineOfRow } from '../support/engines.js';
 import { onServersWith } from './servers.js';
 
 const tools = onServersWith('etcdctl', 'curl', 'openssl', 'ss');
@@ -11,7 +11,5 @@ const differsOnServers = ({ only, rounds }: Topic): boolean =>
   only === 'servers' || rounds.some(({ rows }) => rows.some((row) => row.only === 'servers'));
 
 // Each topic has the other engine in edits/local.long.test.ts.
-for (const [row, topic] of topics.entries()) {
-  if (!isLarge && !differsOnServers(topic)) continue;
-  for (const engine of enginesOfRow(row + 1)) testTopic(tools, 'servers', engine, topic);
-}
+for (const [row, topic] of topics.entries())
+  if (differsOnServers(topic)) testTopic(tools, 'servers', engineOfRow(row + 1), topic);

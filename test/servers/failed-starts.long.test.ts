@@ -4,14 +4,16 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
+import { testEngine } from '../support/engines.js';
 import { execute } from '../support/programs.js';
 import { releasedMain } from '../support/released.js';
-import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { eventually, nodeAddress, startKubelet } from './node.js';
 import { type Admin, adminAt, adminIn, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, onServersWith } from './servers.js';
 import { clientOf, copyInstaller, folderWithPlan, refused } from './site.js';
+
+const engine = testEngine();
 
 /** An address of the test network that no host has. */
 const badSetting = "settings: { listen-metrics-urls: 'http://10.78.0.99:9379' },";
@@ -34,123 +36,112 @@ async function bootHost(t: ExecutionContext, engine: EngineName, run = 'systemd'
   return { network, host, admin, install };
 }
 
-for (const engine of enginesOr('etcd')) {
-  const unit = serviceName({ engine });
-  const data = `/var/lib/${unit}`;
+const unit = serviceName({ engine });
+const data = `/var/lib/${unit}`;
 
-  onServers.serial(
-    `a host of 0.5.0 takes the installer, and then stays down without its data: ${engine}`,
-    async (t) => {
-      const { network, host, admin, install } = await bootHost(t, engine, 'systemd, filesOnly: true');
-      await install(adminAt(t, network, admin.dir, await releasedMain('0.5.0')));
-      await eventually(() => host.run('curl -fs 127.0.0.1:2381/health'));
-      await admin.done('bootstrap', '--yes');
-      const app = await clientOf(t, network, admin, 'app');
-      t.is(await app('put', '/app/a', 'kept'), 'OK');
-      const dropIns = `/etc/systemd/system/${unit}.service.d`;
-      await host.run(`mkdir ${dropIns}; printf '[Service]\\nTasksMax=4000\\n' >${dropIns}/own.conf`);
+onServers.serial(`a host of 0.5.0 takes the installer, and then stays down without its data: ${engine}`, async (t) => {
+  const { network, host, admin, install } = await bootHost(t, engine, 'systemd, filesOnly: true');
+  await install(adminAt(t, network, admin.dir, await releasedMain('0.5.0')));
+  await eventually(() => host.run('curl -fs 127.0.0.1:2381/health'));
+  await admin.done('bootstrap', '--yes');
+  const app = await clientOf(t, network, admin, 'app');
+  t.is(await app('put', '/app/a', 'kept'), 'OK');
+  const dropIns = `/etc/systemd/system/${unit}.service.d`;
+  await host.run(`mkdir ${dropIns}; printf '[Service]\\nTasksMax=4000\\n' >${dropIns}/own.conf`);
 
-      if (engine === 'included')
-        t.regex((await admin.quorate('plan', '--live')).stdout, /m1 +runs 0\.5\.0, this Quorate is/);
-      t.regex(await install(), /restarting m1.*m1 is healthy/s);
-      t.is(await app('get', '/app/a'), '/app/a\nkept');
-      t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
-      t.notRegex(await admin.done('deploy', '--script', join(admin.dir, 'scripts')), /bootstrap/);
+  if (engine === 'included')
+    t.regex((await admin.quorate('plan', '--live')).stdout, /m1 +runs 0\.5\.0, this Quorate is/);
+  t.regex(await install(), /restarting m1.*m1 is healthy/s);
+  t.is(await app('get', '/app/a'), '/app/a\nkept');
+  t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
+  t.notRegex(await admin.done('deploy', '--script', join(admin.dir, 'scripts')), /bootstrap/);
 
-      await host.run(`systemctl stop ${unit}; mv ${data} /root/disk`);
-      await host.stop();
-      await host.boot();
-      await eventually(() => host.run(`journalctl -u ${unit} | grep 'the data of this member is missing'`), 30);
-      const status = await admin.quorate('status');
-      t.is(status.code, 1);
-      t.regex(status.stderr + status.stdout, /journalctl.*not mounted/s);
-      await t.throwsAsync(host.run('sh install.sh'), { message: /the data of m1 is gone/ });
-      t.is(await host.run(`ls -A ${data}`), '');
+  await host.run(`systemctl stop ${unit}; mv ${data} /root/disk`);
+  await host.stop();
+  await host.boot();
+  await eventually(() => host.run(`journalctl -u ${unit} | grep 'the data of this member is missing'`), 30);
+  const status = await admin.quorate('status');
+  t.is(status.code, 1);
+  t.regex(status.stderr + status.stdout, /journalctl.*not mounted/s);
+  await t.throwsAsync(host.run('sh install.sh'), { message: /the data of m1 is gone/ });
+  t.is(await host.run(`ls -A ${data}`), '');
 
-      await host.run(`mount --bind /root/disk ${data}`);
-      await until('the member is back', async () => (await app('get', '/app/a')) === '/app/a\nkept');
-    },
-  );
+  await host.run(`mount --bind /root/disk ${data}`);
+  await until('the member is back', async () => (await app('get', '/app/a')) === '/app/a\nkept');
+});
 
-  onServers.serial(
-    `both routes roll back settings and unit lines, and status names lost data: ${engine}`,
-    async (t) => {
-      const { network, host, admin, install } = await bootHost(t, engine);
-      const edit = await planEditor(admin);
-      await admin.done('deploy', '--yes', ...programOf(engine));
-      t.is(await host.run('find /etc/quorate -type f -mtime +1'), '');
-      const app = await clientOf(t, network, admin, 'app');
-      const readFiles = () => host.run(`cat /etc/quorate/member.env /etc/systemd/system/${unit}.service`);
-      const before = await readFiles();
-      for (const fields of [badSetting, 'systemd: { Unit: { Requires: [absent.service] } },']) {
-        await edit(fields);
-        t.regex(
-          await refused(t, admin, 'deploy', '--yes'),
-          /rolled back to the previous settings; the cluster is healthy/,
-        );
-        t.is(await readFiles(), before);
-        t.regex((await admin.quorate('status')).stderr, /its host lacks changed settings/);
-        await t.throwsAsync(install(), { message: /was rolled back, and m1 is healthy again/ });
-        t.is(await readFiles(), before);
-        t.is(await app('put', '/app/a', 'kept'), 'OK');
-      }
+onServers.serial(`both routes roll back settings and unit lines, and status names lost data: ${engine}`, async (t) => {
+  const { network, host, admin, install } = await bootHost(t, engine);
+  const edit = await planEditor(admin);
+  await admin.done('deploy', '--yes', ...programOf(engine));
+  t.is(await host.run('find /etc/quorate -type f -mtime +1'), '');
+  const app = await clientOf(t, network, admin, 'app');
+  const readFiles = () => host.run(`cat /etc/quorate/member.env /etc/systemd/system/${unit}.service`);
+  const before = await readFiles();
+  for (const fields of [badSetting, 'systemd: { Unit: { Requires: [absent.service] } },']) {
+    await edit(fields);
+    t.regex(await refused(t, admin, 'deploy', '--yes'), /rolled back to the previous settings; the cluster is healthy/);
+    t.is(await readFiles(), before);
+    t.regex((await admin.quorate('status')).stderr, /its host lacks changed settings/);
+    await t.throwsAsync(install(), { message: /was rolled back, and m1 is healthy again/ });
+    t.is(await readFiles(), before);
+    t.is(await app('put', '/app/a', 'kept'), 'OK');
+  }
 
-      await edit('');
-      await admin.done('deploy', '--yes');
-      const snapshot = join(admin.dir, 'saved.db');
-      await admin.done('snapshot', 'save', snapshot);
-      await t.throwsAsync(host.run(`systemctl stop ${unit}; rm -r ${data}/*; systemctl start ${unit}`));
-      t.regex(await refused(t, admin, 'status'), /m1: its data is gone/);
-      await admin.done('recover', '--backup', snapshot, '--yes');
+  await edit('');
+  await admin.done('deploy', '--yes');
+  const snapshot = join(admin.dir, 'saved.db');
+  await admin.done('snapshot', 'save', snapshot);
+  await t.throwsAsync(host.run(`systemctl stop ${unit}; rm -r ${data}/*; systemctl start ${unit}`));
+  t.regex(await refused(t, admin, 'status'), /m1: its data is gone/);
+  await admin.done('recover', '--backup', snapshot, '--yes');
 
-      await host.run(`systemctl stop ${unit}; chown -R root: ${data}/*; systemctl start --no-block ${unit}`);
-      await eventually(() => host.run(`[ $(systemctl show -P NRestarts ${unit}) -gt 0 ]`));
-      t.regex(await admin.done('recover', '--yes'), /what may be lost: nothing\n/);
-      t.is(await app('get', '/app/a'), '/app/a\nkept');
-    },
-  );
+  await host.run(`systemctl stop ${unit}; chown -R root: ${data}/*; systemctl start --no-block ${unit}`);
+  await eventually(() => host.run(`[ $(systemctl show -P NRestarts ${unit}) -gt 0 ]`));
+  t.regex(await admin.done('recover', '--yes'), /what may be lost: nothing\n/);
+  t.is(await app('get', '/app/a'), '/app/a\nkept');
+});
 
-  onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
-    `a pod is awaited, rolled back, and kept down without its data: ${engine}`,
-    async (t) => {
-      const network = withCommandHost(t, await bootServers(t, 0));
-      await startKubelet(t, network);
-      const admin = await adminIn(t, network);
-      const image = engine === 'etcd' ? ', image: localhost/etcd:3.5' : '';
-      const cluster = `cluster: { name: demo, run: static-pod, engine: ${engine}${image} }`;
-      await writeFile(
-        join(admin.dir, 'quorate.yaml'),
-        `version: 1\n${cluster}\nmembers: [{ name: m1, host: ${nodeAddress} }]\n`,
-      );
-      const edit = await planEditor(admin);
-      const run = async (line: string) => (await execute(...network.admin('ssh', nodeAddress, line))).stdout;
-      const install = async (): Promise<string> => {
-        await admin.done('deploy', '--script', admin.dir);
-        await execute(...network.admin('scp', join(admin.dir, 'install-m1.sh'), `${nodeAddress}:`));
-        return run('sh install-m1.sh');
-      };
-      t.regex(await install(), /m1 is healthy/);
-      await admin.done('deploy', '--yes');
-      await admin.done('kv', 'put', 'a', 'kept');
+onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
+  `a pod is awaited, rolled back, and kept down without its data: ${engine}`,
+  async (t) => {
+    const network = withCommandHost(t, await bootServers(t, 0));
+    await startKubelet(t, network);
+    const admin = await adminIn(t, network);
+    const image = engine === 'etcd' ? ', image: localhost/etcd:3.5' : '';
+    const cluster = `cluster: { name: demo, run: static-pod, engine: ${engine}${image} }`;
+    await writeFile(
+      join(admin.dir, 'quorate.yaml'),
+      `version: 1\n${cluster}\nmembers: [{ name: m1, host: ${nodeAddress} }]\n`,
+    );
+    const edit = await planEditor(admin);
+    const run = async (line: string) => (await execute(...network.admin('ssh', nodeAddress, line))).stdout;
+    const install = async (): Promise<string> => {
+      await admin.done('deploy', '--script', admin.dir);
+      await execute(...network.admin('scp', join(admin.dir, 'install-m1.sh'), `${nodeAddress}:`));
+      return run('sh install-m1.sh');
+    };
+    t.regex(await install(), /m1 is healthy/);
+    await admin.done('deploy', '--yes');
+    await admin.done('kv', 'put', 'a', 'kept');
 
-      const manifest = '/etc/kubernetes/manifests/m1.yaml';
-      const before = await run(`cat ${manifest}`);
-      await edit(badSetting);
-      if (engine === 'etcd') await t.throwsAsync(install(), { message: /was rolled back, and m1 is healthy again/ });
-      else t.regex(await refused(t, admin, 'deploy', '--yes'), /previous settings; the cluster is healthy/);
-      t.is(await run(`cat ${manifest}`), before);
+    const manifest = '/etc/kubernetes/manifests/m1.yaml';
+    const before = await run(`cat ${manifest}`);
+    await edit(badSetting);
+    await t.throwsAsync(install(), { message: /was rolled back, and m1 is healthy again/ });
+    t.regex(await refused(t, admin, 'deploy', '--yes'), /previous settings; the cluster is healthy/);
+    t.is(await run(`cat ${manifest}`), before);
 
-      const pids = '$(grep -lsz ^ETCD_NAME=m1 /proc/[0-9]*/environ | cut -d / -f 3)';
-      await run(`mv ${data} ${data}.disk; mkdir ${data}; kill -KILL ${pids}`);
-      await eventually(() => run("grep 'CreateContainerError.*quorate/.data' /var/log/kubelet.log"), 90);
-      t.regex(await refused(t, admin, 'status'), /m1: its data is gone/);
-      t.is(await run(`ls -A ${data}`), '');
-      await run(`mv -T ${data}.disk ${data}`);
-      await eventually(() => run('curl -fs 127.0.0.1:2381/health'));
-      t.is((await admin.quorate('kv', 'get', 'a')).stdout, 'a\nkept\n');
-    },
-  );
-}
+    const pids = '$(grep -lsz ^ETCD_NAME=m1 /proc/[0-9]*/environ | cut -d / -f 3)';
+    await run(`mv ${data} ${data}.disk; mkdir ${data}; kill -KILL ${pids}`);
+    await eventually(() => run("grep 'CreateContainerError.*quorate/.data' /var/log/kubelet.log"), 90);
+    t.regex(await refused(t, admin, 'status'), /m1: its data is gone/);
+    t.is(await run(`ls -A ${data}`), '');
+    await run(`mv -T ${data}.disk ${data}`);
+    await eventually(() => run('curl -fs 127.0.0.1:2381/health'));
+    t.is((await admin.quorate('kv', 'get', 'a')).stdout, 'a\nkept\n');
+  },
+);
 
 onServers.serial('an installer names the drop-in that keeps the portal from starting', async (t) => {
   const { host, admin, install } = await bootHost(t, 'included');

@@ -6,18 +6,21 @@ import { quoteShell } from '#templates';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { startApiServer } from '../interop/api-server.js';
 import { installKit } from '../interop/installed-kit.js';
+import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
-import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { nodeAddress, startKubelet } from './node.js';
 import { adminAt, adminIn, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { assertNoProblems, clientOf, folderWithPlan } from './site.js';
 import { installQuorate } from './workstation.js';
+
+// Only etcd needs the steps for its binary, auth and upkeep.
+const engine = testEngine('etcd');
 
 const dir = '/root/quorate';
 const guideFolder = `${dir}/members`;
@@ -78,209 +81,206 @@ async function bootSite(t: ExecutionContext) {
 const invocationOf = (host: Server, unit: string): Promise<string> =>
   host.run(`systemctl show -P InvocationID ${unit}`);
 
-for (const engine of enginesOr('etcd')) {
-  onServers.serial(`${engine}: the generated README alone installs, changes and repairs a cluster`, async (t) => {
-    const { network, hosts, spare, laptop, quorate } = await bootSite(t);
-    const [h1, h2, h3] = hosts;
-    const untilHealthy = (): Promise<unknown> =>
-      until('the cluster is healthy', async () => (await quorate('status')).endsWith('exit 0\n'));
-    const readGuide = (): Promise<string> => readFile(join(laptop.disk, guideFolder, 'README.md'), 'utf8');
-    let commands = 0;
-    const follow = async (machine: Server, heading: string, installer = ''): Promise<string> => {
-      const script = commandsUnder(await readGuide(), heading).join('');
-      commands += script.trim().split('\n').length;
-      return runIn(
-        machine,
-        machine === laptop ? guideFolder : inbox,
-        withLocalEtcd(script).replaceAll('install-NAME.sh', installer),
-      );
-    };
-    const install = async (host: Server): Promise<string> => {
-      commands += await copyFiles(await readGuide(), laptop, host);
-      return follow(host, '2.', filesFor(await readGuide(), host.address).join());
-    };
+onServers.serial(`${engine}: the generated README alone installs, changes and repairs a cluster`, async (t) => {
+  const { network, hosts, spare, laptop, quorate } = await bootSite(t);
+  const [h1, h2, h3] = hosts;
+  const untilHealthy = (): Promise<unknown> =>
+    until('the cluster is healthy', async () => (await quorate('status')).endsWith('exit 0\n'));
+  const readGuide = (): Promise<string> => readFile(join(laptop.disk, guideFolder, 'README.md'), 'utf8');
+  let commands = 0;
+  const follow = async (machine: Server, heading: string, installer = ''): Promise<string> => {
+    const script = commandsUnder(await readGuide(), heading).join('');
+    commands += script.trim().split('\n').length;
+    return runIn(
+      machine,
+      machine === laptop ? guideFolder : inbox,
+      withLocalEtcd(script).replaceAll('install-NAME.sh', installer),
+    );
+  };
+  const install = async (host: Server): Promise<string> => {
+    commands += await copyFiles(await readGuide(), laptop, host);
+    return follow(host, '2.', filesFor(await readGuide(), host.address).join());
+  };
 
-    await laptop.run(`quorate init ${hosts.map(({ address }) => address).join(' ')} --files-only --engine ${engine}`);
-    commands += 1;
-    await follow(laptop, '1.');
-    await copyFile(join(laptop.disk, guideFolder, 'install-m2.sh'), join(h1.disk, 'root/wrong.sh'));
-    await t.throwsAsync(h1.run('sh wrong.sh'), { message: /this is the host of m1, not of m2; nothing was changed/ });
-    await t.throwsAsync(h1.run('head -c 100000 wrong.sh >cut.sh; sh cut.sh'), { message: /script is incomplete/ });
-    t.is(await h1.run('ls -d /etc/quorate* /opt/* 2>/dev/null || true'), '');
-    t.regex(await install(h1), /m1 is not healthy yet/);
-    await install(h2);
-    await install(h3);
-    await follow(laptop, '3.');
-    t.is(commands, 9);
-    const readDataLink = (): Promise<string> => h3.run('readlink -e /etc/quorate/.data');
-    const installedLink = await readDataLink();
-    await follow(h3, 'What is installed');
-    t.is(await readDataLink(), installedLink);
-    const firstStatus = await quorate('status');
-    t.notRegex(firstStatus, /not renewed|quorate deploy/);
-    if (engine === 'etcd') t.regex(firstStatus, /backups: upkeep has saved none yet/);
-    await follow(laptop, 'Back up');
+  await laptop.run(`quorate init ${hosts.map(({ address }) => address).join(' ')} --files-only --engine ${engine}`);
+  commands += 1;
+  await follow(laptop, '1.');
+  await copyFile(join(laptop.disk, guideFolder, 'install-m2.sh'), join(h1.disk, 'root/wrong.sh'));
+  await t.throwsAsync(h1.run('sh wrong.sh'), { message: /this is the host of m1, not of m2; nothing was changed/ });
+  await t.throwsAsync(h1.run('head -c 100000 wrong.sh >cut.sh; sh cut.sh'), { message: /script is incomplete/ });
+  t.is(await h1.run('ls -d /etc/quorate* /opt/* 2>/dev/null || true'), '');
+  t.regex(await install(h1), /m1 is not healthy yet/);
+  await install(h2);
+  await install(h3);
+  await follow(laptop, '3.');
+  t.is(commands, 9);
+  const readDataLink = (): Promise<string> => h3.run('readlink -e /etc/quorate/.data');
+  const installedLink = await readDataLink();
+  await follow(h3, 'What is installed');
+  t.is(await readDataLink(), installedLink);
+  const firstStatus = await quorate('status');
+  t.notRegex(firstStatus, /not renewed|quorate deploy/);
+  if (engine === 'etcd') t.regex(firstStatus, /backups: upkeep has saved none yet/);
+  await follow(laptop, 'Back up');
 
-    const app = await clientOf(t, network, { dir: join(laptop.disk, dir) }, 'app');
-    const isSecuredAndIntact = async (): Promise<void> => {
-      t.is(await app('put', '/app/a', '1'), 'OK');
-      t.is(await app('put', '/other', '1'), 'refused');
-      for (const machine of network.servers) t.is(await machine.run('systemctl --failed --no-legend'), '');
-    };
-    await isSecuredAndIntact();
+  const app = await clientOf(t, network, { dir: join(laptop.disk, dir) }, 'app');
+  const isSecuredAndIntact = async (): Promise<void> => {
+    t.is(await app('put', '/app/a', '1'), 'OK');
+    t.is(await app('put', '/other', '1'), 'refused');
+    for (const machine of network.servers) t.is(await machine.run('systemctl --failed --no-legend'), '');
+  };
+  await isSecuredAndIntact();
 
-    await Promise.all(hosts.map((host) => host.stop()));
-    await Promise.all(hosts.map((host) => host.boot()));
-    await untilHealthy();
-    const timers: number[] = [];
-    for (const machine of network.servers) timers.push(await fireTimers(machine));
-    t.deepEqual(timers, engine === 'etcd' ? [0, 0, 0, 0, 1] : [1, 1, 1, 0, 0]);
-    await isSecuredAndIntact();
-    const status = await quorate('status');
-    t.regex(status, /last good backup: \d/);
-    t.notRegex(status, /saved none/);
-    assertNoProblems(t, await quorate('doctor'));
+  await Promise.all(hosts.map((host) => host.stop()));
+  await Promise.all(hosts.map((host) => host.boot()));
+  await untilHealthy();
+  const timers: number[] = [];
+  for (const machine of network.servers) timers.push(await fireTimers(machine));
+  t.deepEqual(timers, engine === 'etcd' ? [0, 0, 0, 0, 1] : [1, 1, 1, 0, 0]);
+  await isSecuredAndIntact();
+  const status = await quorate('status');
+  t.regex(status, /last good backup: \d/);
+  t.notRegex(status, /saved none/);
+  assertNoProblems(t, await quorate('doctor'));
 
-    // The test can't wait for a day, so the edit shortens the retention.
-    const unit = serviceName({ engine });
-    t.regex(await h1.run(`cat /proc/$(systemctl show -P MainPID ${unit})/environ`), /AUTO_COMPACTION_RETENTION=24h/);
-    const { revision } = JSON.parse(await app('put', '/app/old', '1', '-w', 'json')).header;
-    await app('put', '/app/old', '2');
-    const readOld = (): Promise<string> =>
-      runIn(laptop, `${dir}/users/app`, `. ./app.env; etcdctl get /app/old --rev ${revision} || true`);
-    t.is(await readOld(), '/app/old\n1\n');
-    await laptop.run(`sed -i '/^cluster:/a\\  settings: { auto-compaction-retention: 2s }' ${dir}/quorate.yaml`);
-    await copyFile(join(laptop.disk, guideFolder, 'install-m1.sh'), join(h1.disk, 'root/old.sh'));
-    commands = 0;
-    await follow(laptop, 'Change');
-    for (const host of hosts) {
-      t.regex(await quorate('plan --live'), /needs its new files, and a restart.*exit 2\n$/s);
-      t.regex(await install(host), /restarting m\d\n.*m\d is healthy\n$/s);
-    }
-    t.is(commands, 7);
-    await t.throwsAsync(h1.run('sh old.sh'), { message: /this script is outdated/ });
-    t.regex(await quorate('plan --live'), /not verified at m1, m2, m3 .* at boot.*no difference.*exit 0\n$/s);
-    await until('the history is compacted', async () => /has been compacted/.test(await readOld()));
+  // The test can't wait for a day, so the edit shortens the retention.
+  const unit = serviceName({ engine });
+  t.regex(await h1.run(`cat /proc/$(systemctl show -P MainPID ${unit})/environ`), /AUTO_COMPACTION_RETENTION=24h/);
+  const { revision } = JSON.parse(await app('put', '/app/old', '1', '-w', 'json')).header;
+  await app('put', '/app/old', '2');
+  const readOld = (): Promise<string> =>
+    runIn(laptop, `${dir}/users/app`, `. ./app.env; etcdctl get /app/old --rev ${revision} || true`);
+  t.is(await readOld(), '/app/old\n1\n');
+  await laptop.run(`sed -i '/^cluster:/a\\  settings: { auto-compaction-retention: 2s }' ${dir}/quorate.yaml`);
+  await copyFile(join(laptop.disk, guideFolder, 'install-m1.sh'), join(h1.disk, 'root/old.sh'));
+  commands = 0;
+  await follow(laptop, 'Change');
+  for (const host of hosts) {
+    t.regex(await quorate('plan --live'), /needs its new files, and a restart.*exit 2\n$/s);
+    t.regex(await install(host), /restarting m\d\n.*m\d is healthy\n$/s);
+  }
+  t.is(commands, 7);
+  await t.throwsAsync(h1.run('sh old.sh'), { message: /this script is outdated/ });
+  t.regex(await quorate('plan --live'), /not verified at m1, m2, m3 .* at boot.*no difference.*exit 0\n$/s);
+  await until('the history is compacted', async () => /has been compacted/.test(await readOld()));
 
-    const before = await invocationOf(h1, unit);
-    t.regex(await quorate('cert renew --all'), /exit 0\n$/);
-    t.regex(await quorate('apply --live --yes'), /member m3: needs its new files\n/);
-    await follow(laptop, 'Change');
-    for (const host of hosts) t.regex(await install(host), /needs no restart/);
-    await until('members serve the new certificates', async () => (await quorate('plan --live')).endsWith('exit 0\n'));
-    // An hourly run may have coincided with the restart of its member.
-    for (const host of hosts) await fireTimers(host);
-    await isSecuredAndIntact();
+  const before = await invocationOf(h1, unit);
+  t.regex(await quorate('cert renew --all'), /exit 0\n$/);
+  t.regex(await quorate('apply --live --yes'), /member m3: needs its new files\n/);
+  await follow(laptop, 'Change');
+  for (const host of hosts) t.regex(await install(host), /needs no restart/);
+  await until('members serve the new certificates', async () => (await quorate('plan --live')).endsWith('exit 0\n'));
+  // An hourly run may have coincided with the restart of its member.
+  for (const host of hosts) await fireTimers(host);
+  await isSecuredAndIntact();
 
-    t.regex(await quorate('invite ann --role app-writer --yes'), /portal must be running: quorate deploy --script/);
-    t.regex(await quorate('apply --live --yes'), /portal: does not respond.*exit 2\n$/s);
-    await follow(laptop, 'Change');
-    await install(h1);
-    await until('the portal responds', async () => (await quorate('plan --live')).endsWith('exit 0\n'));
-    t.is(await invocationOf(h1, unit), before);
+  t.regex(await quorate('invite ann --role app-writer --yes'), /portal must be running: quorate deploy --script/);
+  t.regex(await quorate('apply --live --yes'), /portal: does not respond.*exit 2\n$/s);
+  await follow(laptop, 'Change');
+  await install(h1);
+  await until('the portal responds', async () => (await quorate('plan --live')).endsWith('exit 0\n'));
+  t.is(await invocationOf(h1, unit), before);
 
-    t.regex(await quorate('logs m1'), /journalctl/);
-    t.regex(await quorate('recover --yes'), /needs no recovery/);
+  t.regex(await quorate('logs m1'), /journalctl/);
+  t.regex(await quorate('recover --yes'), /needs no recovery/);
 
-    await h3.stop();
-    const replace = commandsUnder(await readGuide(), 'Replace')
-      .join('')
-      .replace('NAME ADDRESS', `m3 ${spare.address}`);
-    const listed = await runIn(laptop, guideFolder, `${replace.trim()} --yes || [ $? = 2 ]`);
-    const [write = ''] = /^quorate deploy m3 --script [^#]*/m.exec(listed) ?? [];
-    t.regex(await runIn(laptop, guideFolder, write.replace(/--etcd \S+/, '')), /promote it: quorate member add m3/);
-    if (engine === 'etcd') {
-      t.regex(write, /--etcd 3\.\d+\.\d+/);
-      await copyFiles(await readGuide(), laptop, spare);
-      await t.throwsAsync(runIn(spare, inbox, 'sh install-m3.sh >&2 2>/root/error || { cat /root/error; exit 1; }'));
-      t.regex(await spare.run('cat error'), /it has no etcd.*--etcd VERSION/s);
-      await runIn(laptop, guideFolder, withLocalEtcd(write));
-    }
-    await install(spare);
-    await runIn(laptop, guideFolder, /to promote it to a voter: (.*)/.exec(listed)?.[1]);
-    await untilHealthy();
-    t.regex(await quorate('plan --live'), /member m1 +needs the new revocation list.*exit 2\n$/s);
+  await h3.stop();
+  const replace = commandsUnder(await readGuide(), 'Replace')
+    .join('')
+    .replace('NAME ADDRESS', `m3 ${spare.address}`);
+  const listed = await runIn(laptop, guideFolder, `${replace.trim()} --yes || [ $? = 2 ]`);
+  const [write = ''] = /^quorate deploy m3 --script [^#]*/m.exec(listed) ?? [];
+  t.regex(await runIn(laptop, guideFolder, write.replace(/--etcd \S+/, '')), /promote it: quorate member add m3/);
+  if (engine === 'etcd') {
+    t.regex(write, /--etcd 3\.\d+\.\d+/);
+    await copyFiles(await readGuide(), laptop, spare);
+    await t.throwsAsync(runIn(spare, inbox, 'sh install-m3.sh >&2 2>/root/error || { cat /root/error; exit 1; }'));
+    t.regex(await spare.run('cat error'), /it has no etcd.*--etcd VERSION/s);
+    await runIn(laptop, guideFolder, withLocalEtcd(write));
+  }
+  await install(spare);
+  await runIn(laptop, guideFolder, /to promote it to a voter: (.*)/.exec(listed)?.[1]);
+  await untilHealthy();
+  t.regex(await quorate('plan --live'), /member m1 +needs the new revocation list.*exit 2\n$/s);
 
-    t.regex(await quorate('cert revoke app --yes'), /of app still works at m1, m2, m3.*deploy --script.*exit 1\n$/s);
-    t.regex(await quorate('status'), /the revoked certificate of app still works at m1, m2, m3/);
-    await follow(laptop, 'Change');
-    for (const host of [h1, h2, spare]) await install(host);
-    await until('the revocation is in effect', async () => (await app('get', '/app/a')) === 'refused');
-    t.regex(await quorate('member remove m3 --yes'), /until they have the new revocation list/);
-    t.is(await laptop.run(`cat ${sshLog}`), '');
-  });
+  t.regex(await quorate('cert revoke app --yes'), /of app still works at m1, m2, m3.*deploy --script.*exit 1\n$/s);
+  t.regex(await quorate('status'), /the revoked certificate of app still works at m1, m2, m3/);
+  await follow(laptop, 'Change');
+  for (const host of [h1, h2, spare]) await install(host);
+  await until('the revocation is in effect', async () => (await app('get', '/app/a')) === 'refused');
+  t.regex(await quorate('member remove m3 --yes'), /until they have the new revocation list/);
+  t.is(await laptop.run(`cat ${sshLog}`), '');
+});
 
-  onServers.serial(`${engine}: a member from the tar files of 0.4.0 takes an update from the installer`, async (t) => {
-    const network = await bootServers(t, 1);
-    const [host] = network.servers;
+onServers.serial(`${engine}: a member from the tar files of 0.4.0 takes an update from the installer`, async (t) => {
+  const network = await bootServers(t, 1);
+  const [host] = network.servers;
+  const admin = await adminIn(t, network);
+  const bin = await releasedMain('0.4.0');
+  const released = adminAt(t, network, admin.dir, bin);
+  const members = join(admin.dir, 'members');
+  await released.done('init', host.address, '--files-only', '--engine', engine);
+  await released.quorate('invite', 'ann', '--role', 'app-writer', '--yes');
+  const guide = await readFile(join(members, 'README.md'), 'utf8');
+  const saveEtcd = 'mkdir v; cp "$(command -v etcd)" v/etcd; tar -c v | gzip -1 >etcd.tar.gz; rm -r v';
+  const prelude = `quorate() { '${process.execPath}' '${bin}' "$@"; }; ${saveEtcd}`;
+  await execute('sh', ['-ec', `${prelude}\n${commandsUnder(guide, '1.').join('')}`], { cwd: members });
+  for (const file of filesFor(guide, host.address)) await copyFile(join(members, file), join(host.disk, 'root', file));
+  await runIn(host, '/root', commandsUnder(guide, '2.').join(''));
+  await until('the member serves', async () => (await released.quorate('status')).code === 0);
+  await released.done('bootstrap', '--yes');
+  const app = await clientOf(t, network, admin, 'app');
+  t.is(await app('put', '/app/a', 'kept'), 'OK');
+
+  await admin.done('deploy', '--script', members);
+  await copyFile(join(members, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
+  t.regex(await host.run('sh install.sh'), /restarting m1/);
+  t.is(await app('get', '/app/a', '--print-value-only'), 'kept');
+  await until('no difference is left', async () => (await admin.quorate('plan', '--live')).code === 0);
+  t.regex(await host.run('sh install.sh'), /^m1 needs no restart\n/);
+});
+
+onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserver').test(
+  `${engine}: the generated README installs a static pod, and the API server starts from its kit`,
+  async (t) => {
+    const network = await bootServers(t, 0);
+    await startKubelet(t, network);
     const admin = await adminIn(t, network);
-    const bin = await releasedMain('0.4.0');
-    const released = adminAt(t, network, admin.dir, bin);
-    const members = join(admin.dir, 'members');
-    await released.done('init', host.address, '--files-only', '--engine', engine);
-    await released.quorate('invite', 'ann', '--role', 'app-writer', '--yes');
-    const guide = await readFile(join(members, 'README.md'), 'utf8');
-    const saveEtcd = 'mkdir v; cp "$(command -v etcd)" v/etcd; tar -c v | gzip -1 >etcd.tar.gz; rm -r v';
-    const prelude = `quorate() { '${process.execPath}' '${bin}' "$@"; }; ${saveEtcd}`;
-    await execute('sh', ['-ec', `${prelude}\n${commandsUnder(guide, '1.').join('')}`], { cwd: members });
-    for (const file of filesFor(guide, host.address))
-      await copyFile(join(members, file), join(host.disk, 'root', file));
-    await runIn(host, '/root', commandsUnder(guide, '2.').join(''));
-    await until('the member serves', async () => (await released.quorate('status')).code === 0);
-    await released.done('bootstrap', '--yes');
-    const app = await clientOf(t, network, admin, 'app');
-    t.is(await app('put', '/app/a', 'kept'), 'OK');
-
-    await admin.done('deploy', '--script', members);
-    await copyFile(join(members, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
-    t.regex(await host.run('sh install.sh'), /restarting m1/);
-    t.is(await app('get', '/app/a', '--print-value-only'), 'kept');
-    await until('no difference is left', async () => (await admin.quorate('plan', '--live')).code === 0);
-    t.regex(await host.run('sh install.sh'), /^m1 needs no restart\n/);
-  });
-
-  onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserver').test(
-    `${engine}: the generated README installs a static pod, and the API server starts from its kit`,
-    async (t) => {
-      const network = await bootServers(t, 0);
-      await startKubelet(t, network);
-      const admin = await adminIn(t, network);
-      await admin.done('init', nodeAddress, '--files-only', '--static-pods', '--engine', engine, '--for', 'kubernetes');
-      const run = (script = 'false'): Promise<unknown> => {
-        const prelude = `quorate() { '${process.execPath}' '${main}' "$@"; }; cd '${admin.dir}/members'`;
-        return execute(...network.admin('sh', '-ec', `${prelude}\n${script}`));
-      };
-      // No registry can be reached.
-      if (engine === 'etcd')
-        await run(
-          `sed -i '/^  image:/d; /^cluster:/a\\  image: localhost/etcd:3.5' ../quorate.yaml; quorate apply --yes --dir ..`,
-        );
-      const guide = await readFile(join(admin.dir, 'members/README.md'), 'utf8');
-      await run(commandsUnder(guide, '1.')[0]);
-      const install = `set -e; cd "$(mktemp -d)"; tar -x\n${commandsUnder(guide, '2.')[0]?.replaceAll('NAME', 'm1')}`;
-      await run(`tar -c ${filesFor(guide, nodeAddress).join(' ')} | ssh ${nodeAddress} ${quoteShell(install)}`);
-      await run(`until quorate status --dir ..; do sleep 2; done; ${commandsUnder(guide, '3.')[0]}`);
-      const kit = installKit(t, admin.dir, 'kube-apiserver-etcd-client');
-      const { endpoints, caFile, certFile, keyFile } = parse(kit.read('kubeadm-etcd.yaml')).etcd.external;
-      const store = {
-        endpoints: endpoints.map((url: string) => new URL(url).host),
-        ca: caFile,
-        cert: certFile,
-        key: keyFile,
-      };
-      const api = await startApiServer(temporaryFolder(t), store, [], network.admin('env', ...kit.wrapper).flat());
-      t.teardown(api.stop);
-      const retries = '--retry 90 --retry-delay 2 --retry-all-errors';
+    await admin.done('init', nodeAddress, '--files-only', '--static-pods', '--engine', engine, '--for', 'kubernetes');
+    const run = (script = 'false'): Promise<unknown> => {
+      const prelude = `quorate() { '${process.execPath}' '${main}' "$@"; }; cd '${admin.dir}/members'`;
+      return execute(...network.admin('sh', '-ec', `${prelude}\n${script}`));
+    };
+    // No registry can be reached.
+    if (engine === 'etcd')
       await run(
-        `curl -fsSk --noproxy '*' ${retries} -H 'authorization: Bearer ${api.token}' ${api.url}/api/v1/namespaces/default`,
+        `sed -i '/^  image:/d; /^cluster:/a\\  image: localhost/etcd:3.5' ../quorate.yaml; quorate apply --yes --dir ..`,
       );
+    const guide = await readFile(join(admin.dir, 'members/README.md'), 'utf8');
+    await run(commandsUnder(guide, '1.')[0]);
+    const install = `set -e; cd "$(mktemp -d)"; tar -x\n${commandsUnder(guide, '2.')[0]?.replaceAll('NAME', 'm1')}`;
+    await run(`tar -c ${filesFor(guide, nodeAddress).join(' ')} | ssh ${nodeAddress} ${quoteShell(install)}`);
+    await run(`until quorate status --dir ..; do sleep 2; done; ${commandsUnder(guide, '3.')[0]}`);
+    const kit = installKit(t, admin.dir, 'kube-apiserver-etcd-client');
+    const { endpoints, caFile, certFile, keyFile } = parse(kit.read('kubeadm-etcd.yaml')).etcd.external;
+    const store = {
+      endpoints: endpoints.map((url: string) => new URL(url).host),
+      ca: caFile,
+      cert: certFile,
+      key: keyFile,
+    };
+    const api = await startApiServer(temporaryFolder(t), store, [], network.admin('env', ...kit.wrapper).flat());
+    t.teardown(api.stop);
+    const retries = '--retry 90 --retry-delay 2 --retry-all-errors';
+    await run(
+      `curl -fsSk --noproxy '*' ${retries} -H 'authorization: Bearer ${api.token}' ${api.url}/api/v1/namespaces/default`,
+    );
 
-      await admin.done('user', 'add', 'app', '--readwrite', '/app/');
-      await run('. ../users/app/app.env; etcdctl put /app/a 1');
-      await t.throwsAsync(run('. ../users/app/app.env; etcdctl put /other 1'), { message: /permission denied/ });
-    },
-  );
-}
+    await admin.done('user', 'add', 'app', '--readwrite', '/app/');
+    await run('. ../users/app/app.env; etcdctl put /app/a 1');
+    await t.throwsAsync(run('. ../users/app/app.env; etcdctl put /other 1'), { message: /permission denied/ });
+  },
+);
 
 onServers.test('with filesOnly, deploy logs in, and no other command does afterwards', async (t) => {
   const network = await bootServers(t, 1);

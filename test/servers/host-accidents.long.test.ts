@@ -2,65 +2,66 @@
 
 import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
 import { eventually } from './node.js';
 import { adminOf, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
-for (const engine of enginesOr('etcd'))
-  onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, async (t) => {
-    const booted = withCommandHost(t, await bootServers(t, 3));
-    const [, host] = booted.servers;
-    const [unit, database] = engine === 'etcd' ? ['etcd', 'member/snap/db'] : ['quorate', 'store/data.mdb'];
-    const data = `/var/lib/${unit}`;
-    const { dir, quorate, done } = await adminOf(t, booted, engine);
-    const refusal = async (command: string): Promise<string> => (await quorate(command, '--yes')).stderr;
-    const whileStopped = (script: string) =>
-      host.run(`systemctl stop ${unit} && ${script} && systemctl start --no-block ${unit}`);
-    const crashAfter = async (script: string): Promise<void> => {
-      await whileStopped(script);
-      await eventually(() => host.run(`[ $(systemctl show --value --property=NRestarts ${unit}) -gt 0 ]`), 30);
-    };
-    await done('deploy', '--yes', ...programOf(engine));
-    await done('kv', 'put', '/app/a', 'kept');
+const engine = testEngine();
 
-    // As after root has copied a file into the data folder.
-    await crashAfter(`chown root: ${data}/${database}`);
-    t.regex(await done('recover', '--yes'), /what may be lost: nothing\n/);
-    t.notRegex(await host.run(`ls ${data}`), /retired/);
+onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, async (t) => {
+  const booted = withCommandHost(t, await bootServers(t, 3));
+  const [, host] = booted.servers;
+  const [unit, database] = engine === 'etcd' ? ['etcd', 'member/snap/db'] : ['quorate', 'store/data.mdb'];
+  const data = `/var/lib/${unit}`;
+  const { dir, quorate, done } = await adminOf(t, booted, engine);
+  const refusal = async (command: string): Promise<string> => (await quorate(command, '--yes')).stderr;
+  const whileStopped = (script: string) =>
+    host.run(`systemctl stop ${unit} && ${script} && systemctl start --no-block ${unit}`);
+  const crashAfter = async (script: string): Promise<void> => {
+    await whileStopped(script);
+    await eventually(() => host.run(`[ $(systemctl show --value --property=NRestarts ${unit}) -gt 0 ]`), 30);
+  };
+  await done('deploy', '--yes', ...programOf(engine));
+  await done('kv', 'put', '/app/a', 'kept');
 
-    await crashAfter('systemd-run --quiet --unit=other --socket-property=ListenStream=2379 sleep 600');
-    t.regex(await refusal('recover'), /\nhint: on the host of m2, stop the program that uses that port/);
-    await host.run('systemctl stop other.socket other.service');
-    await done('recover', '--yes');
+  // As after root has copied a file into the data folder.
+  await crashAfter(`chown root: ${data}/${database}`);
+  t.regex(await done('recover', '--yes'), /what may be lost: nothing\n/);
+  t.notRegex(await host.run(`ls ${data}`), /retired/);
 
-    // With more cores, a crash of etcd prints more stack traces.
-    await host.run('systemctl set-environment GOMAXPROCS=32');
-    await crashAfter(`truncate --size=8192 ${data}/${database}`);
-    t.regex(await done('recover', '--yes'), /is damaged.*m2 has joined/s);
+  await crashAfter('systemd-run --quiet --unit=other --socket-property=ListenStream=2379 sleep 600');
+  t.regex(await refusal('recover'), /\nhint: on the host of m2, stop the program that uses that port/);
+  await host.run('systemctl stop other.socket other.service');
+  await done('recover', '--yes');
 
-    await crashAfter(`rm -r ${data}/*`);
-    t.regex(await done('recover', '--yes'), /m2 has joined/);
+  // With more cores, a crash of etcd prints more stack traces.
+  await host.run('systemctl set-environment GOMAXPROCS=32');
+  await crashAfter(`truncate --size=8192 ${data}/${database}`);
+  t.regex(await done('recover', '--yes'), /is damaged.*m2 has joined/s);
 
-    const [snapshot, restored] = [join(dir, 'saved.db'), join(dir, 'one-member')];
-    const peers = booted.servers.map(({ address }, at) => `m${at + 1}=https://${address}:2380`);
-    const flags = `--name m2 --initial-cluster ${peers} --initial-advertise-peer-urls https://${host.address}:2380`;
-    await done('snapshot', 'save', snapshot);
-    await done('snapshot', 'restore', snapshot, '--data-dir', restored, ...flags.split(' '));
-    await cp(restored, join(host.disk, 'root/restored'), { recursive: true });
-    await whileStopped(`rm -r ${data}/* && mv /root/restored/* ${data}`);
-    t.regex(await refusal('recover'), /another cluster.*quorate recover --replace m2/s);
-    await done('recover', '--yes', '--replace', 'm2');
+  await crashAfter(`rm -r ${data}/*`);
+  t.regex(await done('recover', '--yes'), /m2 has joined/);
 
-    const other = await adminOf(t, booted, engine);
-    await other.done('apply');
-    for (const file of ['ca.crt', 'server.crt', 'server.key', 'peer.crt', 'peer.key'])
-      await copyFile(join(other.dir, 'members/m2/etc/quorate', file), join(host.disk, 'etc/quorate', file));
-    await whileStopped('systemctl restart quorate-certificates');
-    for (const command of ['deploy', 'recover'])
-      t.regex(await refusal(command), /\nhint: .*deploy --replace-ca .*kits keep working/, command);
-    await done('deploy', '--replace-ca', '--yes');
+  const [snapshot, restored] = [join(dir, 'saved.db'), join(dir, 'one-member')];
+  const peers = booted.servers.map(({ address }, at) => `m${at + 1}=https://${address}:2380`);
+  const flags = `--name m2 --initial-cluster ${peers} --initial-advertise-peer-urls https://${host.address}:2380`;
+  await done('snapshot', 'save', snapshot);
+  await done('snapshot', 'restore', snapshot, '--data-dir', restored, ...flags.split(' '));
+  await cp(restored, join(host.disk, 'root/restored'), { recursive: true });
+  await whileStopped(`rm -r ${data}/* && mv /root/restored/* ${data}`);
+  t.regex(await refusal('recover'), /another cluster.*quorate recover --replace m2/s);
+  await done('recover', '--yes', '--replace', 'm2');
 
-    await done('status');
-    t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
-  });
+  const other = await adminOf(t, booted, engine);
+  await other.done('apply');
+  for (const file of ['ca.crt', 'server.crt', 'server.key', 'peer.crt', 'peer.key'])
+    await copyFile(join(other.dir, 'members/m2/etc/quorate', file), join(host.disk, 'etc/quorate', file));
+  await whileStopped('systemctl restart quorate-certificates');
+  for (const command of ['deploy', 'recover'])
+    t.regex(await refusal(command), /\nhint: .*deploy --replace-ca .*kits keep working/, command);
+  await done('deploy', '--replace-ca', '--yes');
+
+  await done('status');
+  t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
+});

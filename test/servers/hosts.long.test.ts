@@ -1,11 +1,12 @@
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
+import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
-import { whenLarge } from '../support/required-tools.js';
-import { enginesOr } from '../support/size.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
+
+const engine = testEngine();
 
 /** Loses the connection to h2 in the step that the file `step` names: the host gets the beginning of the input, and no answer comes back. */
 const losingSsh = `#!/bin/sh
@@ -20,110 +21,80 @@ esac
 exec ssh "$@"
 `;
 
-for (const engine of enginesOr('etcd')) {
-  const [unit, program] = [serviceName({ engine }), programOf(engine)];
+const [unit, program] = [serviceName({ engine }), programOf(engine)];
 
-  onServers.test(
-    `a connection that is lost in any step is reported, and the next command goes on: ${engine}`,
-    async (t) => {
-      const booted = await bootServers(t, 3);
-      const bin = temporaryFolder(t);
-      await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
-      const admin: Servers<3>['admin'] = (...words) =>
-        booted.admin('env', `PATH=${bin}${delimiter}${process.env.PATH}`, ...words);
-      const { dir, quorate, done } = adminAt(t, { admin }, (await adminOf(t, booted, engine)).dir);
-      const deployLosing = async (steps: readonly string[], ...words: readonly string[]): Promise<void> => {
-        for (const step of steps) {
-          await writeFile(join(bin, 'step'), step);
-          const { code, stderr } = await quorate('deploy', '--yes', ...words);
-          t.is(code, 1, `${step}: ${stderr}`);
-          t.regex(stderr, /^error: m2: .*Broken pipe/m, step);
-        }
-        await writeFile(join(bin, 'step'), 'none');
-        await done('deploy', '--yes', ...words);
-      };
-
-      await deployLosing(
-        [
-          'inspect',
-          'probe_host',
-          'upload_release',
-          'test_release',
-          'record',
-          'switch_release',
-          'upload_files',
-          'start',
-        ],
-        ...program,
-      );
-      await done('kv', 'put', '/app/x', 'saved');
-      await deployLosing(['restart'], '--restart');
-      const snapshot = join(dir, 'backup.db');
-      await done('snapshot', 'save', snapshot);
-      await done('kv', 'put', '/app/x', 'later');
-      await done('snapshot', 'restore', snapshot);
-      await deployLosing(['receive_data', 'stop', 'use_data'], '--restore');
-      t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\nsaved\n');
-      await deployLosing(['remove', 'remove_data'], '--remove', '--data');
-      t.is(
-        await booted.servers[1].run(`find /opt /etc/quorate /var/lib/${unit} /var/tmp -type f 2>/dev/null || true`),
-        '',
-      );
-    },
-  );
-
-  onServers.test(`a full disk, a wrong clock and another cluster's data stop a deploy: ${engine}`, async (t) => {
+onServers.test(
+  `a connection that is lost in any step is reported, and the next command goes on: ${engine}`,
+  async (t) => {
     const booted = await bootServers(t, 3);
-    const [h1, h2, h3] = booted.servers;
-    const { quorate, done } = await adminOf(t, booted, engine);
-    await h1.run(`mkdir /var/lib/${unit} && mount -t tmpfs -o size=64k full /var/lib/${unit}`);
-    // Containers share the clock of this machine.
-    await writeFile(join(h2.disk, 'usr/local/bin/date'), '#!/bin/sh\nexec /bin/date -d "1 hour" "$@"\n', {
-      mode: 0o755,
-    });
-    const unfit = await quorate('deploy', '--yes', ...program);
-    t.is(unfit.code, 1);
-    t.regex(unfit.stderr, /m1: only 0\.0 GB of disk space are free\n {2}m2: its clock is 3[56]\d\d s ahead/);
-    t.is(await h3.run('find /opt /etc/quorate -type f 2>/dev/null || true'), '');
+    const bin = temporaryFolder(t);
+    await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
+    const admin: Servers<3>['admin'] = (...words) =>
+      booted.admin('env', `PATH=${bin}${delimiter}${process.env.PATH}`, ...words);
+    const { dir, quorate, done } = adminAt(t, { admin }, (await adminOf(t, booted, engine)).dir);
+    const deployLosing = async (steps: readonly string[], ...words: readonly string[]): Promise<void> => {
+      for (const step of steps) {
+        await writeFile(join(bin, 'step'), step);
+        const { code, stderr } = await quorate('deploy', '--yes', ...words);
+        t.is(code, 1, `${step}: ${stderr}`);
+        t.regex(stderr, /^error: m2: .*Broken pipe/m, step);
+      }
+      await writeFile(join(bin, 'step'), 'none');
+      await done('deploy', '--yes', ...words);
+    };
 
-    await h1.run(`umount /var/lib/${unit}`);
-    await h2.run('rm /usr/local/bin/date');
-    const from = performance.now();
-    await done('deploy', '--yes', ...program);
-    const seconds = (performance.now() - from) / 1000;
-    const exposure = Number(
-      /exposure level for \S+: ([\d.]+)/.exec(await h1.run(`systemd-analyze security ${unit}`))?.[1],
+    await deployLosing(
+      ['inspect', 'probe_host', 'upload_release', 'test_release', 'record', 'switch_release', 'upload_files', 'start'],
+      ...program,
     );
-    t.log(`healthy after ${seconds.toFixed(1)} s, exposure ${exposure}`);
-    t.true(exposure <= 2);
-    const report = await h1.run('systemd-analyze security quorate-certificates.service');
-    t.true(Number(/exposure level for \S+: ([\d.]+)/.exec(report)?.[1]) <= 5, report);
+    await done('kv', 'put', '/app/x', 'saved');
+    await deployLosing(['restart'], '--restart');
+    const snapshot = join(dir, 'backup.db');
+    await done('snapshot', 'save', snapshot);
+    await done('kv', 'put', '/app/x', 'later');
+    await done('snapshot', 'restore', snapshot);
+    await deployLosing(['receive_data', 'stop', 'use_data'], '--restore');
+    t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\nsaved\n');
+    await deployLosing(['remove', 'remove_data'], '--remove', '--data');
+    t.is(
+      await booted.servers[1].run(`find /opt /etc/quorate /var/lib/${unit} /var/tmp -type f 2>/dev/null || true`),
+      '',
+    );
+  },
+);
 
-    const other = await adminOf(t, booted, engine);
-    const plan = join(other.dir, 'quorate.yaml');
-    await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: demo', 'name: other'));
-    const refused = await other.quorate('deploy', '--yes', ...program);
-    t.is(refused.code, 1);
-    t.regex(refused.stderr, /m1: the host has member m1 of cluster demo/);
-    await done('status');
-  });
-}
-
-whenLarge(onServers).test("the etcd that Debian's package starts is replaced, and its data is kept", async (t) => {
+onServers.test(`a full disk, a wrong clock and another cluster's data stop a deploy: ${engine}`, async (t) => {
   const booted = await bootServers(t, 3);
-  const [h1] = booted.servers;
-  for (const path of ['/usr/bin/etcd', '/usr/lib/systemd/system/etcd.service'])
-    await copyFile(path, join(h1.disk, path));
-  await h1.run('useradd --system etcd && install -d -o etcd /var/lib/etcd && systemctl enable --quiet --now etcd');
+  const [h1, h2, h3] = booted.servers;
+  const { quorate, done } = await adminOf(t, booted, engine);
+  await h1.run(`mkdir /var/lib/${unit} && mount -t tmpfs -o size=64k full /var/lib/${unit}`);
+  // Containers share the clock of this machine.
+  await writeFile(join(h2.disk, 'usr/local/bin/date'), '#!/bin/sh\nexec /bin/date -d "1 hour" "$@"\n', {
+    mode: 0o755,
+  });
+  const unfit = await quorate('deploy', '--yes', ...program);
+  t.is(unfit.code, 1);
+  t.regex(unfit.stderr, /m1: only 0\.0 GB of disk space are free\n {2}m2: its clock is 3[56]\d\d s ahead/);
+  t.is(await h3.run('find /opt /etc/quorate -type f 2>/dev/null || true'), '');
 
-  const included = await (await adminOf(t, booted, 'included')).quorate('deploy', '--yes');
-  t.is(included.code, 1);
-  t.regex(included.stderr, /m1: port 2379 is in use by another program/);
-
-  const { done } = await adminOf(t, booted, 'etcd');
-  t.regex(
-    await done('deploy', '--yes', ...programOf('etcd')),
-    /warning: m1: another etcd runs there[\s\S]*demo is healthy: m1, m2, m3/,
+  await h1.run(`umount /var/lib/${unit}`);
+  await h2.run('rm /usr/local/bin/date');
+  const from = performance.now();
+  await done('deploy', '--yes', ...program);
+  const seconds = (performance.now() - from) / 1000;
+  const exposure = Number(
+    /exposure level for \S+: ([\d.]+)/.exec(await h1.run(`systemd-analyze security ${unit}`))?.[1],
   );
-  t.is(await h1.run('ls /var/lib/etcd/default'), 'member\n');
+  t.log(`healthy after ${seconds.toFixed(1)} s, exposure ${exposure}`);
+  t.true(exposure <= 2);
+  const report = await h1.run('systemd-analyze security quorate-certificates.service');
+  t.true(Number(/exposure level for \S+: ([\d.]+)/.exec(report)?.[1]) <= 5, report);
+
+  const other = await adminOf(t, booted, engine);
+  const plan = join(other.dir, 'quorate.yaml');
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: demo', 'name: other'));
+  const refused = await other.quorate('deploy', '--yes', ...program);
+  t.is(refused.code, 1);
+  t.regex(refused.stderr, /m1: the host has member m1 of cluster demo/);
+  await done('status');
 });

@@ -2,13 +2,15 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
+import { testEngine } from '../support/engines.js';
 import { execute } from '../support/programs.js';
-import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { eventually } from './node.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
 import { clientOf, folderWithPlan, stateOf } from './site.js';
+
+const engine = testEngine();
 
 async function installCluster(t: ExecutionContext, engine: EngineName) {
   const network = withCommandHost(t, await bootServers(t, 4));
@@ -34,50 +36,49 @@ async function installCluster(t: ExecutionContext, engine: EngineName) {
   return { admin, hosts: network.servers, writeInstallers, untilWritable };
 }
 
-for (const engine of enginesOr('etcd'))
-  onServers.serial(`an installer keeps the quorum, and rolls back settings that do not start: ${engine}`, async (t) => {
-    const { admin, hosts, writeInstallers, untilWritable } = await installCluster(t, engine);
-    const [h1, h2, h3, h4] = hosts;
-    const unit = serviceName({ engine });
-    const readSettings = () => h2.run('cat /etc/quorate/member.env');
+onServers.serial(`an installer keeps the quorum, and rolls back settings that do not start: ${engine}`, async (t) => {
+  const { admin, hosts, writeInstallers, untilWritable } = await installCluster(t, engine);
+  const [h1, h2, h3, h4] = hosts;
+  const unit = serviceName({ engine });
+  const readSettings = () => h2.run('cat /etc/quorate/member.env');
 
-    const settings = await readSettings();
-    await writeInstallers(`listen-metrics-urls: 'http://${h1.address}:9379'`);
-    await t.throwsAsync(h2.run('sh install.sh'), { message: /was rolled back.*m2 is healthy/s });
-    t.is(await readSettings(), settings);
+  const settings = await readSettings();
+  await writeInstallers(`listen-metrics-urls: 'http://${h1.address}:9379'`);
+  await t.throwsAsync(h2.run('sh install.sh'), { message: /was rolled back.*m2 is healthy/s });
+  t.is(await readSettings(), settings);
 
-    await writeInstallers('max-txn-ops: 200');
-    const before = await stateOf(h2);
-    const outages = {
-      silent: `systemctl kill --signal STOP ${unit}`,
-      stopped: `systemctl kill --signal CONT ${unit}; systemctl stop ${unit}`,
-    };
-    for (const [kind, outage] of Object.entries(outages)) {
-      await h3.run(outage);
-      await until('m2 misses its peer', async () =>
-        /^etcd_network_active_peers.* 0$/m.test(await h2.run('curl -s 127.0.0.1:2381/metrics')),
-      );
-      await untilWritable();
-      await t.throwsAsync(h2.run('sh install.sh'), { message: /lose its quorum.*--ignore-quorum/s }, kind);
-      t.is(await stateOf(h2), before);
-    }
-
-    t.regex(await h2.run('sh install.sh --ignore-quorum'), /restarting m2.*m2 is healthy/s);
-    t.regex(await h2.run('sh install.sh'), /m2 needs no restart/);
-    await h3.run('sh install.sh');
-    t.regex(await h1.run('sh install.sh'), /restarting m1.*m1 is healthy/s);
-
-    // A learner is a connected peer, but no part of the quorum.
-    await until(
-      'm4 is a learner',
-      async () => (await admin.quorate('member', 'add', 'm4', h4.address, '--yes')).code === 2,
+  await writeInstallers('max-txn-ops: 200');
+  const before = await stateOf(h2);
+  const outages = {
+    silent: `systemctl kill --signal STOP ${unit}`,
+    stopped: `systemctl kill --signal CONT ${unit}; systemctl stop ${unit}`,
+  };
+  for (const [kind, outage] of Object.entries(outages)) {
+    await h3.run(outage);
+    await until('m2 misses its peer', async () =>
+      /^etcd_network_active_peers.* 0$/m.test(await h2.run('curl -s 127.0.0.1:2381/metrics')),
     );
-    await writeInstallers('max-txn-ops: 200', hosts);
-    await h4.run('sh install.sh');
-    await eventually(() => h4.run("curl -s 127.0.0.1:2381/metrics | grep -x 'etcd_server_is_learner 1'"), 60);
-    await h3.run(`systemctl stop ${unit}`);
-    await writeInstallers('max-txn-ops: 300', hosts);
     await untilWritable();
-    await t.throwsAsync(h2.run('sh install.sh'), { message: /connected to 2 of the 3 peers/ });
-    t.regex(await h4.run('sh install.sh'), /restarting m4/);
-  });
+    await t.throwsAsync(h2.run('sh install.sh'), { message: /lose its quorum.*--ignore-quorum/s }, kind);
+    t.is(await stateOf(h2), before);
+  }
+
+  t.regex(await h2.run('sh install.sh --ignore-quorum'), /restarting m2.*m2 is healthy/s);
+  t.regex(await h2.run('sh install.sh'), /m2 needs no restart/);
+  await h3.run('sh install.sh');
+  t.regex(await h1.run('sh install.sh'), /restarting m1.*m1 is healthy/s);
+
+  // A learner is a connected peer, but no part of the quorum.
+  await until(
+    'm4 is a learner',
+    async () => (await admin.quorate('member', 'add', 'm4', h4.address, '--yes')).code === 2,
+  );
+  await writeInstallers('max-txn-ops: 200', hosts);
+  await h4.run('sh install.sh');
+  await eventually(() => h4.run("curl -s 127.0.0.1:2381/metrics | grep -x 'etcd_server_is_learner 1'"), 60);
+  await h3.run(`systemctl stop ${unit}`);
+  await writeInstallers('max-txn-ops: 300', hosts);
+  await untilWritable();
+  await t.throwsAsync(h2.run('sh install.sh'), { message: /connected to 2 of the 3 peers/ });
+  t.regex(await h4.run('sh install.sh'), /restarting m4/);
+});

@@ -4,11 +4,13 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
+import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
-import { enginesOr } from '../support/size.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
 import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
 import { bootServers } from './servers.js';
+
+const engine = testEngine();
 
 const pki = '/etc/kubernetes/pki';
 
@@ -88,46 +90,45 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   t.not(code, 1, stdout);
 });
 
-for (const engine of enginesOr('included'))
-  onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
-    const servers = await bootServers(t, 3);
-    const node = await startNode(t, servers);
-    const admin = await adminOf(t, servers, engine);
-    const { dir, quorate, done } = admin;
-    await appendFile(join(dir, 'quorate.yaml'), `controlPlane: { hosts: [root@${nodeAddress}] }\n`);
-    // Kubernetes 1.34 needs etcd 3.5 or later.
-    const etcd =
-      engine === 'etcd'
-        ? ['--etcd', (await node.shell('readlink -f "$(command -v etcd-3.5)"')).trim()]
-        : programOf(engine);
-    await done('deploy', '--yes', ...etcd);
-    await node.init(parse((await quorate('kubeadm', '--yes')).stdout).etcd);
-    const serial = () => node.run(`openssl x509 -noout -serial -in ${pki}/etcd/apiserver-etcd-client.crt`);
+onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
+  const servers = await bootServers(t, 3);
+  const node = await startNode(t, servers);
+  const admin = await adminOf(t, servers, engine);
+  const { dir, quorate, done } = admin;
+  await appendFile(join(dir, 'quorate.yaml'), `controlPlane: { hosts: [root@${nodeAddress}] }\n`);
+  // Kubernetes 1.34 needs etcd 3.5 or later.
+  const etcd =
+    engine === 'etcd'
+      ? ['--etcd', (await node.shell('readlink -f "$(command -v etcd-3.5)"')).trim()]
+      : programOf(engine);
+  await done('deploy', '--yes', ...etcd);
+  await node.init(parse((await quorate('kubeadm', '--yes')).stdout).etcd);
+  const serial = () => node.run(`openssl x509 -noout -serial -in ${pki}/etcd/apiserver-etcd-client.crt`);
 
-    const first = await serial();
-    t.deepEqual(await whileWriting(node, () => done('cert', 'renew', '--all', '--yes')), []);
-    t.not(await serial(), first);
-    let said = '';
-    const rotate = async (): Promise<void> => {
-      said = await done('cert', 'rotate-ca', '--yes');
-    };
-    t.deepEqual(await whileWriting(node, rotate), []);
-    t.regex(said, /restart the API servers of root@/);
-    await node.restartApiServer();
-    t.deepEqual(await whileWriting(node, () => done('cert', 'rotate-ca', '--finish', '--yes')), []);
-    t.deepEqual(await whileWriting(node, () => done('deploy', '--restart', '--yes')), []);
-    await checkRestore(t, node, admin);
-    t.notRegex((await quorate('doctor')).stdout, /API server/);
+  const first = await serial();
+  t.deepEqual(await whileWriting(node, () => done('cert', 'renew', '--all', '--yes')), []);
+  t.not(await serial(), first);
+  let said = '';
+  const rotate = async (): Promise<void> => {
+    said = await done('cert', 'rotate-ca', '--yes');
+  };
+  t.deepEqual(await whileWriting(node, rotate), []);
+  t.regex(said, /restart the API servers of root@/);
+  await node.restartApiServer();
+  t.deepEqual(await whileWriting(node, () => done('cert', 'rotate-ca', '--finish', '--yes')), []);
+  t.deepEqual(await whileWriting(node, () => done('deploy', '--restart', '--yes')), []);
+  await checkRestore(t, node, admin);
+  t.notRegex((await quorate('doctor')).stdout, /API server/);
 
-    // A static pod has to be valid too, although no API server checks it.
-    const pods = await adminIn(t, servers);
-    await writeFile(
-      join(pods.dir, 'quorate.yaml'),
-      `version: 1\ncluster: { name: a, run: static-pod, engine: ${engine} }\nmembers: [{ name: m1, host: m1 }]\n`,
-    );
-    await pods.done('apply');
-    await done('cert', 'export', 'app', '--format', 'k8s-secret', '--out', join(pods.dir, 'app.yaml'));
-    await node.shell(
-      `kubectl create --dry-run=server --validate=strict -f ${pods.dir}/members/m1/etc/kubernetes/manifests -f ${pods.dir}/app.yaml`,
-    );
-  });
+  // A static pod has to be valid too, although no API server checks it.
+  const pods = await adminIn(t, servers);
+  await writeFile(
+    join(pods.dir, 'quorate.yaml'),
+    `version: 1\ncluster: { name: a, run: static-pod, engine: ${engine} }\nmembers: [{ name: m1, host: m1 }]\n`,
+  );
+  await pods.done('apply');
+  await done('cert', 'export', 'app', '--format', 'k8s-secret', '--out', join(pods.dir, 'app.yaml'));
+  await node.shell(
+    `kubectl create --dry-run=server --validate=strict -f ${pods.dir}/members/m1/etc/kubernetes/manifests -f ${pods.dir}/app.yaml`,
+  );
+});

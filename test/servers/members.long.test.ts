@@ -9,11 +9,13 @@ import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
+import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { enginesOr } from '../support/size.js';
 import { bootServers, onServers, type Server } from './servers.js';
+
+const engine = testEngine();
 
 const unitOf = (engine: EngineName): string => (engine === 'etcd' ? 'etcd' : 'quorate');
 
@@ -66,49 +68,47 @@ const serving = servingOn(2379);
 const serialIn = (path: string): string => new X509Certificate(readFileSync(path)).serialNumber;
 const requests = fileURLToPath(new URL('requests.js', import.meta.url));
 
-for (const engine of enginesOr('included')) {
-  const unit = unitOf(engine);
-  onServers.serial(
-    `${engine} members start one after the other, reload copied certificates, and survive a power cut`,
-    async (t) => {
-      const { servers, admin } = await bootServers(t, 3);
-      const [h1] = servers;
-      await installProgram(engine, servers);
-      // Names with IPv6 addresses only; on the first host also a port below 1024 and a disk for the data.
-      const hosts = ['h1-ipv6', 'h2-ipv6', 'h3-ipv6'];
-      const dir = await apply(t, engine, [
-        `host: ${hosts[0]}, clientPort: 443`,
-        `host: ${hosts[1]}`,
-        `host: ${hosts[2]}`,
-      ]);
-      await h1.run(
-        `mkdir -p /srv/data/lost+found /var/lib/${unit}; echo /srv/data /var/lib/${unit} none bind >>/etc/fstab; mount -a`,
-      );
+const unit = unitOf(engine);
+onServers.serial(
+  `${engine} members start one after the other, reload copied certificates, and survive a power cut`,
+  async (t) => {
+    const { servers, admin } = await bootServers(t, 3);
+    const [h1] = servers;
+    await installProgram(engine, servers);
+    // Names with IPv6 addresses only; on the first host also a port below 1024 and a disk for the data.
+    const hosts = ['h1-ipv6', 'h2-ipv6', 'h3-ipv6'];
+    const dir = await apply(t, engine, [
+      `host: ${hosts[0]}, clientPort: 443`,
+      `host: ${hosts[1]}`,
+      `host: ${hosts[2]}`,
+    ]);
+    await h1.run(
+      `mkdir -p /srv/data/lost+found /var/lib/${unit}; echo /srv/data /var/lib/${unit} none bind >>/etc/fstab; mount -a`,
+    );
 
-      const lines = hosts.map((host, index) => installLine(dir, `m${index + 1}`, host, unit));
-      await execute(...admin('sh', '-ec', lines.join('\n')));
-      if (engine === 'etcd') await execute(...admin(process.execPath, main, 'bootstrap', '--dir', dir));
-      await h1.run(servingOn(443));
+    const lines = hosts.map((host, index) => installLine(dir, `m${index + 1}`, host, unit));
+    await execute(...admin('sh', '-ec', lines.join('\n')));
+    if (engine === 'etcd') await execute(...admin(process.execPath, main, 'bootstrap', '--dir', dir));
+    await h1.run(servingOn(443));
 
-      await execute(process.execPath, [main, 'cert', 'renew', 'm1', '--new-key', '--dir', dir]);
-      const serial = serialIn(join(dir, 'members/m1/etc/quorate/server.crt'));
-      const writing = execute(...admin(process.execPath, requests, 'h1-ipv6', '443', join(dir, 'users/root'), serial));
-      await execute(...admin('sh', '-ec', `tar -cC ${dir}/members/m1 etc | ssh h1 'tar -xC / --no-same-owner'`));
-      const result = JSON.parse((await writing).stdout);
-      t.like(result, { errors: [], serial });
-      t.true(result.writes > 0);
+    await execute(process.execPath, [main, 'cert', 'renew', 'm1', '--new-key', '--dir', dir]);
+    const serial = serialIn(join(dir, 'members/m1/etc/quorate/server.crt'));
+    const writing = execute(...admin(process.execPath, requests, 'h1-ipv6', '443', join(dir, 'users/root'), serial));
+    await execute(...admin('sh', '-ec', `tar -cC ${dir}/members/m1 etc | ssh h1 'tar -xC / --no-same-owner'`));
+    const result = JSON.parse((await writing).stdout);
+    t.like(result, { errors: [], serial });
+    t.true(result.writes > 0);
 
-      await h1.stop();
-      await h1.boot();
-      await h1.run(servingOn(443));
-      const after = await execute(
-        ...admin(process.execPath, requests, 'h1-ipv6', '443', join(dir, 'users/root'), serial),
-      );
-      t.like(JSON.parse(after.stdout), { errors: [], serial });
-      t.regex(await h1.run(`findmnt -no SOURCE /var/lib/${unit}; ls -A /srv/data`), /srv\/data/);
-    },
-  );
-}
+    await h1.stop();
+    await h1.boot();
+    await h1.run(servingOn(443));
+    const after = await execute(
+      ...admin(process.execPath, requests, 'h1-ipv6', '443', join(dir, 'users/root'), serial),
+    );
+    t.like(JSON.parse(after.stdout), { errors: [], serial });
+    t.regex(await h1.run(`findmnt -no SOURCE /var/lib/${unit}; ls -A /srv/data`), /srv\/data/);
+  },
+);
 
 /** The unit of the first version, without its sandbox. */
 const firstUnit = `[Service]

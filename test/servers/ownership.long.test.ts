@@ -4,8 +4,8 @@ import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
+import { testEngine } from '../support/engines.js';
 import { releasedMain } from '../support/released.js';
-import { enginesOr } from '../support/size.js';
 import { readState, writeState } from '../support/state.js';
 import { until } from '../support/wait.js';
 import { type Admin, adminAt, programOf, withCommandHost } from './quorate.js';
@@ -13,6 +13,8 @@ import { bootServers, onServersWith, type Server, type Servers } from './servers
 import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.js';
 
 // The checks of each engine share one server, and follow each other.
+
+const engine = testEngine();
 
 interface Site {
   readonly t: ExecutionContext;
@@ -176,24 +178,22 @@ async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, ho
   await until('the data is there', async () => (await app('get', '/app/x', '--print-value-only')) === 'kept');
 }
 
-for (const engine of enginesOr('etcd')) {
-  onServersWith('tcsh', 'strace', 'etcdctl').test(
-    `only the newest copy of its own folder changes a host: ${engine}`,
-    async (t) => {
-      const network = withCommandHost(t, await bootServers(t, 1));
-      const admin = await folderWithPlan(t, network, { engine });
-      const site: Site = { t, engine, network, host: network.servers[0], admin };
-      const released = adminAt(t, network, admin.dir, await releasedMain('0.1.0'));
-      await released.done('deploy', '--yes', ...programOf(engine));
-      await otherClustersAreRefused(site);
-      await revocationsOfEarlierReleaseStay(site, released);
-      await admin.done('deploy', '--yes');
-      await filesAreRenamedIntoPlace(site);
-      await unexpectedRestartIsReported(site);
-      await tcshRunsNoScript(site);
-      await oldCopiesAreRefused(site);
-      await newCaIsInstalledOnRequest(site);
-      await dataIsNeitherReplacedNorDeletedByMistake(site);
-    },
-  );
-}
+onServersWith('tcsh', 'strace', 'etcdctl').test(
+  `only the newest copy of its own folder changes a host: ${engine}`,
+  async (t) => {
+    const network = withCommandHost(t, await bootServers(t, 1));
+    const admin = await folderWithPlan(t, network, { engine });
+    const site: Site = { t, engine, network, host: network.servers[0], admin };
+    const released = adminAt(t, network, admin.dir, await releasedMain('0.1.0'));
+    await released.done('deploy', '--yes', ...programOf(engine));
+    await otherClustersAreRefused(site);
+    await revocationsOfEarlierReleaseStay(site, released);
+    await admin.done('deploy', '--yes');
+    await filesAreRenamedIntoPlace(site);
+    await unexpectedRestartIsReported(site);
+    await tcshRunsNoScript(site);
+    await oldCopiesAreRefused(site);
+    await newCaIsInstalledOnRequest(site);
+    await dataIsNeitherReplacedNorDeletedByMistake(site);
+  },
+);

@@ -1,12 +1,14 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { testEngine } from '../support/engines.js';
 import { execute } from '../support/programs.js';
-import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
+
+const engine = testEngine();
 
 /** The admin's machine has no address in this network. */
 const peerAddress = ({ address }: Server): string => address.replace('10.78.', '10.79.');
@@ -46,86 +48,84 @@ async function peerUrls(
   return ((await root('member', 'list')).match(/[\d.]+(?=:2380)/g) ?? []).sort();
 }
 
-for (const engine of enginesOr('etcd')) {
-  onServersWith('nft').serial(
-    `${engine}: a cluster works with its peer port blocked on the client network`,
-    async (t) => {
-      const network = withCommandHost(t, await bootServers(t, 4));
-      const [h1, h2, h3, h4] = network.servers;
-      const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
-      const { done, quorate } = admin;
-      const program = programOf(engine);
-      await blockPeerPort(network.servers);
-      t.regex(await refused(t, admin, 'deploy', '--yes', ...program), /a firewall blocks it/);
-      await editPlan(admin, withPeerHosts);
-      t.regex(await refused(t, admin, 'deploy', '--yes', ...program), /10\.79\.0\.11 is not an address of its host/);
-      await addPeerNetwork(network.servers);
-      await done('apply', '--live', '--yes', ...program);
-      t.deepEqual(await peerUrls(t, network, admin, [h1, h2, h3]), [h1, h2, h3].map(peerAddress));
-      t.regex(await h1.run('ss -Hltn sport = :2380'), /^LISTEN.* 10\.79\.0\.11:2380 .*\n$/);
-      t.notRegex(await done('status'), /peer/);
-      t.notRegex((await quorate('doctor')).stdout, /peer port|peer certificate/);
-      await done('cert', 'verify', '--live');
-
-      t.is((await quorate('member', 'replace', 'm3', h4.address, '--yes')).code, 2);
-      await done('member', 'replace', 'm3', `${h4.address},${peerAddress(h4)}`, '--yes', ...program);
-      t.deepEqual(await peerUrls(t, network, admin, [h1, h2, h4]), [h1, h2, h4].map(peerAddress));
-
-      await done('member', 'add', 'm5', `${h3.address},${peerAddress(h3)}`, '--yes', ...program);
-      await done('member', 'remove', 'm5', '--yes');
-      await Promise.all([h2.stop(), h4.stop()]);
-      // The host of m5 still has its data, and the cluster has no quorum to confirm its removal.
-      const replacement = `m2=${h3.address},${peerAddress(h3)}`;
-      await done('recover', '--replace', replacement, '--drop', 'm3', '--yes', ...program);
-      t.deepEqual(await peerUrls(t, network, admin, [h1, h3]), [h1, h3].map(peerAddress));
-    },
-  );
-
-  onServersWith('nft').serial(`${engine}: all members move to another network, or the move is refused`, async (t) => {
+onServersWith('nft').serial(
+  `${engine}: a cluster works with its peer port blocked on the client network`,
+  async (t) => {
     const network = withCommandHost(t, await bootServers(t, 4));
     const [h1, h2, h3, h4] = network.servers;
-    const hosts = [h1, h2, h3];
-    const admin = await folderWithPlan(t, { ...network, servers: hosts }, { engine });
-    const apply = () => admin.done('apply', '--live', '--yes', ...programOf(engine));
-    await addPeerNetwork(hosts);
-    await apply();
-    const original = await readFile(join(admin.dir, 'quorate.yaml'), 'utf8');
-    const isRefused = async (message: RegExp): Promise<void> => {
-      const before = await Promise.all(hosts.map(stateOf));
-      t.regex(await refused(t, admin, 'apply', '--live', '--yes'), message);
-      t.deepEqual(await Promise.all(hosts.map(stateOf)), before);
-    };
+    const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
+    const { done, quorate } = admin;
+    const program = programOf(engine);
+    await blockPeerPort(network.servers);
+    t.regex(await refused(t, admin, 'deploy', '--yes', ...program), /a firewall blocks it/);
+    await editPlan(admin, withPeerHosts);
+    t.regex(await refused(t, admin, 'deploy', '--yes', ...program), /10\.79\.0\.11 is not an address of its host/);
+    await addPeerNetwork(network.servers);
+    await done('apply', '--live', '--yes', ...program);
+    t.deepEqual(await peerUrls(t, network, admin, [h1, h2, h3]), [h1, h2, h3].map(peerAddress));
+    t.regex(await h1.run('ss -Hltn sport = :2380'), /^LISTEN.* 10\.79\.0\.11:2380 .*\n$/);
+    t.notRegex(await done('status'), /peer/);
+    t.notRegex((await quorate('doctor')).stdout, /peer port|peer certificate/);
+    await done('cert', 'verify', '--live');
 
-    await editPlan(admin, (text) => text.replace(h3.address, `${h4.address}, ssh: root@${h3.address}`));
-    await isRefused(/still leads to the host on which it runs.*member replace m3 10\.78\.0\.14/);
+    t.is((await quorate('member', 'replace', 'm3', h4.address, '--yes')).code, 2);
+    await done('member', 'replace', 'm3', `${h4.address},${peerAddress(h4)}`, '--yes', ...program);
+    t.deepEqual(await peerUrls(t, network, admin, [h1, h2, h4]), [h1, h2, h4].map(peerAddress));
 
-    await editPlan(admin, () => withPeerHosts(original));
-    await apply();
-    t.deepEqual(await peerUrls(t, network, admin, hosts), hosts.map(peerAddress));
+    await done('member', 'add', 'm5', `${h3.address},${peerAddress(h3)}`, '--yes', ...program);
+    await done('member', 'remove', 'm5', '--yes');
+    await Promise.all([h2.stop(), h4.stop()]);
+    // The host of m5 still has its data, and the cluster has no quorum to confirm its removal.
+    const replacement = `m2=${h3.address},${peerAddress(h3)}`;
+    await done('recover', '--replace', replacement, '--drop', 'm3', '--yes', ...program);
+    t.deepEqual(await peerUrls(t, network, admin, [h1, h3]), [h1, h3].map(peerAddress));
+  },
+);
 
-    await editPlan(admin, () => original);
-    await isRefused(/add 10\.79\.0\.11 to the addresses of m1/);
-    await editPlan(admin, () => withPeerHosts(original).replace(/peerHost: (\S+)/g, 'addresses: [$1]'));
-    await apply();
-    await editPlan(admin, () => original);
-    await apply();
-    t.deepEqual(
-      await peerUrls(t, network, admin, hosts),
-      hosts.map(({ address }) => address),
-    );
+onServersWith('nft').serial(`${engine}: all members move to another network, or the move is refused`, async (t) => {
+  const network = withCommandHost(t, await bootServers(t, 4));
+  const [h1, h2, h3, h4] = network.servers;
+  const hosts = [h1, h2, h3];
+  const admin = await folderWithPlan(t, { ...network, servers: hosts }, { engine });
+  const apply = () => admin.done('apply', '--live', '--yes', ...programOf(engine));
+  await addPeerNetwork(hosts);
+  await apply();
+  const original = await readFile(join(admin.dir, 'quorate.yaml'), 'utf8');
+  const isRefused = async (message: RegExp): Promise<void> => {
+    const before = await Promise.all(hosts.map(stateOf));
+    t.regex(await refused(t, admin, 'apply', '--live', '--yes'), message);
+    t.deepEqual(await Promise.all(hosts.map(stateOf)), before);
+  };
 
-    await execute(...network.admin('ip', 'address', 'add', '10.79.0.1/16', 'dev', 'bridge'));
-    const moved = (fields: string): string =>
-      original.replace(/host: 10\.78\.(\S+) /g, `host: 10.79.$1, ssh: 10.78.$1${fields} `);
-    await editPlan(admin, () => moved(''));
-    await isRefused(/add 10\.78\.0\.11 to the addresses of m1/);
-    await editPlan(admin, () => moved(', addresses: [10.78.$1]'));
-    await apply();
-    await blockPeerPort(hosts);
-    const movedHosts = hosts.map((host) => ({ ...host, address: peerAddress(host) }));
-    t.deepEqual(await peerUrls(t, network, admin, movedHosts), hosts.map(peerAddress));
-  });
-}
+  await editPlan(admin, (text) => text.replace(h3.address, `${h4.address}, ssh: root@${h3.address}`));
+  await isRefused(/still leads to the host on which it runs.*member replace m3 10\.78\.0\.14/);
+
+  await editPlan(admin, () => withPeerHosts(original));
+  await apply();
+  t.deepEqual(await peerUrls(t, network, admin, hosts), hosts.map(peerAddress));
+
+  await editPlan(admin, () => original);
+  await isRefused(/add 10\.79\.0\.11 to the addresses of m1/);
+  await editPlan(admin, () => withPeerHosts(original).replace(/peerHost: (\S+)/g, 'addresses: [$1]'));
+  await apply();
+  await editPlan(admin, () => original);
+  await apply();
+  t.deepEqual(
+    await peerUrls(t, network, admin, hosts),
+    hosts.map(({ address }) => address),
+  );
+
+  await execute(...network.admin('ip', 'address', 'add', '10.79.0.1/16', 'dev', 'bridge'));
+  const moved = (fields: string): string =>
+    original.replace(/host: 10\.78\.(\S+) /g, `host: 10.79.$1, ssh: 10.78.$1${fields} `);
+  await editPlan(admin, () => moved(''));
+  await isRefused(/add 10\.78\.0\.11 to the addresses of m1/);
+  await editPlan(admin, () => moved(', addresses: [10.78.$1]'));
+  await apply();
+  await blockPeerPort(hosts);
+  const movedHosts = hosts.map((host) => ({ ...host, address: peerAddress(host) }));
+  t.deepEqual(await peerUrls(t, network, admin, movedHosts), hosts.map(peerAddress));
+});
 
 onServersWith('nft').serial(
   'without SSH, members get a peerHost once all hosts have certificates for it',

@@ -1,14 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { etcdctlFor } from '../support/etcdctl.js';
-import { whenLarge } from '../support/required-tools.js';
 import { startKubelets } from './node.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'etcdctl');
 
-whenLarge(onKubelet).test('running members of three static pods are replaced five times in a row', async (t) => {
+onKubelet.test('running members of three static pods are replaced five times in a row', async (t) => {
   const network = await bootServers(t, 0);
   const addresses = await startKubelets(t, network, 3);
   const { dir, done } = await adminIn(t, withCommandHost(t, network));

@@ -9,7 +9,6 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { isLarge } from '../support/size.js';
 import type { Servers } from './servers.js';
 
 interface Output {
@@ -81,9 +80,9 @@ access:
   return made;
 }
 
-/** A folder of the admin's machine, without a plan. Its commands share a process, except in a large run. */
+/** A folder of the admin's machine, without a plan. Its commands share a process. */
 export async function adminIn(t: ExecutionContext, machine: AdminMachine): Promise<Admin> {
-  const needsHost = machine.runCommand === undefined && !isLarge;
+  const needsHost = machine.runCommand === undefined;
   return adminAt(t, needsHost ? withCommandHost(t, machine) : machine, temporaryFolder(t));
 }
 

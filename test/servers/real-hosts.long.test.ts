@@ -1,7 +1,9 @@
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { refused } from './site.js';
+
+const engine = testEngine();
 
 const onAll = (servers: readonly Server[], command: string) => Promise.all(servers.map((each) => each.run(command)));
 
@@ -9,61 +11,59 @@ const onAll = (servers: readonly Server[], command: string) => Promise.all(serve
 const blockPort = (action: 'add' | 'del', port: number, to = 'all'): string =>
   `ip rule ${action} to ${to} ipproto tcp sport ${port} blackhole`;
 
-for (const engine of enginesOr('etcd')) {
-  const deploy = ['deploy', '--yes', ...programOf(engine)];
+const deploy = ['deploy', '--yes', ...programOf(engine)];
 
-  onServers.serial(`a blocked peer port is found first, and SSH is enough to reach the store: ${engine}`, async (t) => {
+onServers.serial(`a blocked peer port is found first, and SSH is enough to reach the store: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 3);
+  const [h1, h2] = booted.servers;
+  const admin = await adminOf(t, booted, engine);
+  await h2.run(blockPort('add', 2380));
+  t.regex(await refused(t, admin, ...deploy), /2380/);
+  t.is(await h1.run('ls -A /opt; ls -d /etc/quorate 2>/dev/null || true'), '');
+  await h2.run(blockPort('del', 2380));
+
+  await onAll(booted.servers, blockPort('add', 2379, '10.78.0.1'));
+  t.regex(await admin.done(...deploy), /verified: a key was written, read and deleted/);
+  await admin.done('user', 'add', 'ann', '--role', 'writer', '--yes');
+  t.regex(await admin.done('kv', 'put', '/app/a', '1', '--as', 'ann', '--debug'), /m\d: ssh /);
+  await admin.done('status');
+
+  await h1.stop();
+  await admin.done('kv', 'put', '/app/a', '2', '--as', 'ann');
+  t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
+  await h1.boot();
+  t.regex(await admin.done('deploy', '--certificates', '--yes'), /m1: upload \d+ files? \(certificates\)/);
+  t.notRegex((await admin.quorate('doctor', '--json')).stdout, /host-outdated/);
+});
+
+onServersWith('busybox').serial(
+  `hosts may have BusyBox, a talkative shell, and sudo with a password: ${engine}`,
+  async (t) => {
     const booted = await bootServers(t, 3);
-    const [h1, h2] = booted.servers;
+    const [h1] = booted.servers;
     const admin = await adminOf(t, booted, engine);
-    await h2.run(blockPort('add', 2380));
-    t.regex(await refused(t, admin, ...deploy), /2380/);
-    t.is(await h1.run('ls -A /opt; ls -d /etc/quorate 2>/dev/null || true'), '');
-    await h2.run(blockPort('del', 2380));
-
-    await onAll(booted.servers, blockPort('add', 2379, '10.78.0.1'));
-    t.regex(await admin.done(...deploy), /verified: a key was written, read and deleted/);
-    await admin.done('user', 'add', 'ann', '--role', 'writer', '--yes');
-    t.regex(await admin.done('kv', 'put', '/app/a', '1', '--as', 'ann', '--debug'), /m\d: ssh /);
-    await admin.done('status');
-
-    await h1.stop();
-    await admin.done('kv', 'put', '/app/a', '2', '--as', 'ann');
-    t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
-    await h1.boot();
-    t.regex(await admin.done('deploy', '--certificates', '--yes'), /m1: upload \d+ files? \(certificates\)/);
-    t.notRegex((await admin.quorate('doctor', '--json')).stdout, /host-outdated/);
-  });
-
-  onServersWith('busybox').serial(
-    `hosts may have BusyBox, a talkative shell, and sudo with a password: ${engine}`,
-    async (t) => {
-      const booted = await bootServers(t, 3);
-      const [h1] = booted.servers;
-      const admin = await adminOf(t, booted, engine);
-      const applets = 'sh awk base64 cat chmod chown cp cut date dd df find grep gzip head id ln ls mkdir mktemp mv';
-      const more = 'readlink rm rmdir sed seq sha256sum sleep sort stat sync tail tar timeout tr uname wc';
-      await onAll(
-        booted.servers,
-        `for name in ${applets} ${more}; do ln -sf $(command -v busybox) /usr/local/sbin/$name; done
+    const applets = 'sh awk base64 cat chmod chown cp cut date dd df find grep gzip head id ln ls mkdir mktemp mv';
+    const more = 'readlink rm rmdir sed seq sha256sum sleep sort stat sync tail tar timeout tr uname wc';
+    await onAll(
+      booted.servers,
+      `for name in ${applets} ${more}; do ln -sf $(command -v busybox) /usr/local/sbin/$name; done
         echo 'Defaults secure_path=/usr/local/sbin:/sbin:/bin:/usr/sbin:/usr/bin' >/etc/sudoers.d/zy
         echo 'admin ALL=(ALL) PASSWD: ALL' >/etc/sudoers.d/zz
         echo 'admin:open sesame' | chpasswd
         echo 'echo Welcome' >~admin/.bashrc`.replaceAll('\n', ';'),
-      );
-      t.regex(await refused(t, admin, ...deploy), /QUORATE_SUDO_PASSWORD/);
-      process.env.QUORATE_SUDO_PASSWORD = 'open sesame';
-      t.teardown(() => delete process.env.QUORATE_SUDO_PASSWORD);
-      const output = await admin.done(...deploy, '--debug');
-      t.regex(output, /m1: ssh 10\.78\.0\.11 sudo -S .* upload_files/);
-      t.notRegex(output, /sesame/);
-      await admin.done('cert', 'renew', '--all', '--yes');
-      t.regex(await admin.done(...deploy), /m1 \(10\.78\.0\.11\): up to date\n/);
-      const snapshot = `${admin.dir}/backup.db`;
-      await admin.done('snapshot', 'save', snapshot);
-      await admin.done('snapshot', 'restore', snapshot, '--yes');
-      await admin.done('deploy', '--remove', '--data', '--yes');
-      t.is(await h1.run('ls -A /opt'), '');
-    },
-  );
-}
+    );
+    t.regex(await refused(t, admin, ...deploy), /QUORATE_SUDO_PASSWORD/);
+    process.env.QUORATE_SUDO_PASSWORD = 'open sesame';
+    t.teardown(() => delete process.env.QUORATE_SUDO_PASSWORD);
+    const output = await admin.done(...deploy, '--debug');
+    t.regex(output, /m1: ssh 10\.78\.0\.11 sudo -S .* upload_files/);
+    t.notRegex(output, /sesame/);
+    await admin.done('cert', 'renew', '--all', '--yes');
+    t.regex(await admin.done(...deploy), /m1 \(10\.78\.0\.11\): up to date\n/);
+    const snapshot = `${admin.dir}/backup.db`;
+    await admin.done('snapshot', 'save', snapshot);
+    await admin.done('snapshot', 'restore', snapshot, '--yes');
+    await admin.done('deploy', '--remove', '--data', '--yes');
+    t.is(await h1.run('ls -A /opt'), '');
+  },
+);

@@ -2,11 +2,13 @@
 
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
 import { eventually } from './node.js';
 import { adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
 import { bootServers, onServers, type Server } from './servers.js';
+
+const engine = testEngine();
 
 const inSubnet = ({ address }: Server, subnet: number): string => address.replace('.0.', `.${subnet}.`);
 
@@ -21,60 +23,58 @@ async function readdress(server: Server, subnet: number, sshConfig: string): Pro
   await server.boot();
 }
 
-for (const engine of enginesOr('included')) {
-  const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+const unit = engine === 'etcd' ? 'etcd' : 'quorate';
 
-  onServers.serial(`hosts at new addresses keep their data, in one command: ${engine}`, async (t) => {
-    const booted = await bootServers(t, 3);
-    const { servers, sshConfig } = booted;
-    const { dir, quorate, done } = await adminOf(t, booted, engine);
-    await done('deploy', '--yes', ...programOf(engine));
-    await done('kv', 'put', '/app/a', 'kept');
-    await Promise.all(servers.map((server) => readdress(server, 1, sshConfig)));
-    t.regex((await quorate('recover', '--yes')).stderr, /new addresses.*--replace m1=ADDRESS m2=ADDRESS m3=ADDRESS/);
+onServers.serial(`hosts at new addresses keep their data, in one command: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 3);
+  const { servers, sshConfig } = booted;
+  const { dir, quorate, done } = await adminOf(t, booted, engine);
+  await done('deploy', '--yes', ...programOf(engine));
+  await done('kv', 'put', '/app/a', 'kept');
+  await Promise.all(servers.map((server) => readdress(server, 1, sshConfig)));
+  t.regex((await quorate('recover', '--yes')).stderr, /new addresses.*--replace m1=ADDRESS m2=ADDRESS m3=ADDRESS/);
 
-    const addresses = Object.fromEntries(servers.map((server, at) => [`10.0.1.${at + 1}`, inSubnet(server, 1)]));
-    const words = [...(await fromRunbook('recover --replace m1=10.0.1.1', addresses)), '--yes'];
-    const began = performance.now();
-    t.regex(await done(...words), /have their data, but new addresses/);
-    t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
-    t.regex(await done(...words), /needs no recovery/);
+  const addresses = Object.fromEntries(servers.map((server, at) => [`10.0.1.${at + 1}`, inSubnet(server, 1)]));
+  const words = [...(await fromRunbook('recover --replace m1=10.0.1.1', addresses)), '--yes'];
+  const began = performance.now();
+  t.regex(await done(...words), /have their data, but new addresses/);
+  t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
+  t.regex(await done(...words), /needs no recovery/);
 
-    // This time the plan is edited.
-    await Promise.all(servers.map((server) => readdress(server, 2, sshConfig)));
-    const plan = join(dir, 'quorate.yaml');
-    await writeFile(plan, (await readFile(plan, 'utf8')).replaceAll('10.78.1.', '10.78.2.'));
-    await done('recover', '--yes');
-    t.notRegex(await done('status'), /its host lacks/);
-    t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
-  });
+  // This time the plan is edited.
+  await Promise.all(servers.map((server) => readdress(server, 2, sshConfig)));
+  const plan = join(dir, 'quorate.yaml');
+  await writeFile(plan, (await readFile(plan, 'utf8')).replaceAll('10.78.1.', '10.78.2.'));
+  await done('recover', '--yes');
+  t.notRegex(await done('status'), /its host lacks/);
+  t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
+});
 
-  onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async (t) => {
-    const booted = await bootServers(t, 3);
-    const [, h2] = booted.servers;
-    const { quorate, done } = await adminOf(t, booted, engine);
-    const data = `/var/lib/${unit}`;
-    await h2.run(`mkdir ${data} && mount -t tmpfs -o size=2g,mode=700 data ${data}`);
-    await done('deploy', '--yes', ...programOf(engine));
-    await done('kv', 'put', '/app/a', 'kept');
-    await h2.run(
-      `systemctl stop ${unit}; mount -o remount,size=$(df -k --output=used ${data} | tail -n 1 | tr -d ' ')k ${data}`,
-    );
-    t.regex((await quorate('doctor')).stdout, /client port of m2: .*next: quorate recover --dry-run/s);
-    t.regex((await quorate('recover', '--dry-run')).stderr, /the data disk of m2 is full/);
-    const { code, stderr } = await quorate('recover', '--yes');
-    t.is(code, 1);
-    t.regex(
-      stderr,
-      /the data disk of m2 is full\n {2}m2: only 0(\.0)? MB are free in \/var\/lib\/.*\nhint: free some space/,
-    );
-    t.regex(await h2.run('quorate recover 2>&1 || true'), engine === 'etcd' ? /not found/ : /this is a member's host/);
+onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 3);
+  const [, h2] = booted.servers;
+  const { quorate, done } = await adminOf(t, booted, engine);
+  const data = `/var/lib/${unit}`;
+  await h2.run(`mkdir ${data} && mount -t tmpfs -o size=2g,mode=700 data ${data}`);
+  await done('deploy', '--yes', ...programOf(engine));
+  await done('kv', 'put', '/app/a', 'kept');
+  await h2.run(
+    `systemctl stop ${unit}; mount -o remount,size=$(df -k --output=used ${data} | tail -n 1 | tr -d ' ')k ${data}`,
+  );
+  t.regex((await quorate('doctor')).stdout, /client port of m2: .*next: quorate recover --dry-run/s);
+  t.regex((await quorate('recover', '--dry-run')).stderr, /the data disk of m2 is full/);
+  const { code, stderr } = await quorate('recover', '--yes');
+  t.is(code, 1);
+  t.regex(
+    stderr,
+    /the data disk of m2 is full\n {2}m2: only 0(\.0)? MB are free in \/var\/lib\/.*\nhint: free some space/,
+  );
+  t.regex(await h2.run('quorate recover 2>&1 || true'), engine === 'etcd' ? /not found/ : /this is a member's host/);
 
-    await h2.run(`mount -o remount,size=2g ${data}`);
-    t.regex(await done('recover', '--yes'), /what may be lost: nothing\n/);
-    t.notRegex(await h2.run(`ls ${data}`), /retired/);
-  });
-}
+  await h2.run(`mount -o remount,size=2g ${data}`);
+  t.regex(await done('recover', '--yes'), /what may be lost: nothing\n/);
+  t.notRegex(await h2.run(`ls ${data}`), /retired/);
+});
 
 onServers.serial('hosts that return after a restore are reported, and recover stops them', async (t) => {
   const booted = await bootServers(t, 3);

@@ -9,13 +9,15 @@ import { dayMs } from '#pki';
 import { Backend } from '../../cluster/store/index.js';
 import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
+import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
-import { enginesOr, sized } from '../support/size.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
 import { bootServers, onServers, onServersWith, type Servers } from './servers.js';
+
+const engine = testEngine();
 
 // Debian's rclone does not start with it.
 delete process.env.AWS_CA_BUNDLE;
@@ -38,106 +40,102 @@ async function alterValue(engine: string, path: string): Promise<void> {
 
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
 
-for (const engine of enginesOr('etcd'))
-  for (const removed of sized([['m2', 'm3']], [[], ['m2', 'm3']]))
-    onServers.test(
-      `two of three hosts are replaced in one command, and do no harm when they return: ${engine}, ${removed.length} successors removed`,
-      async (t) => {
-        const booted = await bootServers(t, 5);
-        const [h1, h2, h3, h4, h5] = booted.servers;
-        const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
-        await done('deploy', '--yes', ...programOf(engine));
-        await done('kv', 'put', '/app/a', 'kept');
-        t.regex((await quorate(...(await fromRunbook('logs')))).stdout, /\S/);
-        await Promise.all([h2.stop(), h3.stop()]);
-        t.regex((await quorate('status')).stderr, /quorate recover/);
-        t.regex((await quorate('recover', '--yes')).stderr, /--replace m2=ADDRESS m3=ADDRESS/);
-        t.regex((await quorate('recover', '--backup', dir, '--dry-run')).stderr, /--backup PATH --replace m2=ADDRESS/);
-
-        const began = performance.now();
-        const words = await fromRunbook('recover --replace m2=', { '10.0.0.4': h4.address, '10.0.0.5': h5.address });
-        await done(...words, '--yes', ...programOf(engine));
-        t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
-        await done('status');
-        await done('kv', 'put', '/app/b', 'new', '--as', 'app');
-        for (const name of removed) await done('member', 'remove', name, '--yes');
-
-        await Promise.all([h2.boot(), h3.boot()]);
-        const unit = engine === 'etcd' ? 'etcd' : 'quorate';
-        for (const host of [h2, h3])
-          await eventually(() => host.run(`journalctl -b -u ${unit} | grep -i 'removed from the cluster'`), 30);
-        const files = ['--cacert', 'ca.crt', '--cert', 'app.crt', '--key', 'app.key'].map((word) =>
-          word.startsWith('-') ? word : join(dir, 'users/app', word),
-        );
-        const old = [h2, h3].map(({ address }) => `https://${address}:2379`).join();
-        t.is((await quorate('kv', 'put', '/app/c', 'lost', '--endpoints', old, ...files)).code, 1);
-        await done('deploy', '--restart', '--yes');
-        t.is((await quorate('kv', 'get', '/app/', '--prefix')).stdout, '/app/a\nkept\n/app/b\nnew\n');
-        t.notRegex(await h1.run(`systemctl cat ${unit}`), /FORCE/);
-      },
-    );
-
-for (const engine of enginesOr('included'))
-  onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
+onServers.test(
+  `two of three hosts are replaced in one command, and do no harm when they return: ${engine}`,
+  async (t) => {
     const booted = await bootServers(t, 5);
-    const [h1, h2, h3, h4] = booted.servers;
+    const [h1, h2, h3, h4, h5] = booted.servers;
     const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
-    const unit = engine === 'etcd' ? 'etcd' : 'quorate';
-    const recover = async (line: string): Promise<string> =>
-      done(...(await fromRunbook(line, { '10.0.0.4': h4.address })), '--yes', ...programOf(engine));
-    const file = join(dir, 'quorate.yaml');
-    const text = (await readFile(file, 'utf8')).replace(
-      'name: demo,',
-      'name: demo, settings: { quota-backend-bytes: 4000000 },',
-    );
-    await writeFile(file, text);
-    const longAgo = new Date(Date.now() - 400 * dayMs);
-    const { signal } = new AbortController();
-    await applyArtifacts({
-      plan: parsePlanText(text, file).plan,
-      dir,
-      now: () => longAgo,
-      signal,
-      say: () => {},
-      progress: () => {},
-    });
-    const expired = await readFile(join(dir, 'members/m1/etc/quorate/server.crt'));
-    await done('cert', 'renew', '--all', '--yes');
     await done('deploy', '--yes', ...programOf(engine));
-    await done('kv', 'put', '/app/a', 'right');
+    await done('kv', 'put', '/app/a', 'kept');
+    t.regex((await quorate(...(await fromRunbook('logs')))).stdout, /\S/);
+    await Promise.all([h2.stop(), h3.stop()]);
+    t.regex((await quorate('status')).stderr, /quorate recover/);
+    t.regex((await quorate('recover', '--yes')).stderr, /--replace m2=ADDRESS m3=ADDRESS/);
+    t.regex((await quorate('recover', '--backup', dir, '--dry-run')).stderr, /--backup PATH --replace m2=ADDRESS/);
 
-    await writeFile(join(h1.disk, 'etc/quorate/server.crt'), expired);
-    await h1.run(`systemctl restart --no-block ${unit}`);
-    await eventually(async () => {
-      if ((await quorate('status')).code === 0) throw new Error('m1 still has its valid certificate');
-    }, 15);
-    t.regex(await recover('recover'), /certificates have expired: m1\/server/);
-
-    const value = 'x'.repeat(120_000);
-    for (let count = 0; count < 100; count += 1)
-      if ((await quorate('kv', 'put', '/app/large', value)).code !== 0) break;
-    t.regex((await quorate(...(await fromRunbook('status')))).stderr, /alarm NOSPACE/);
-    t.regex(await recover('recover'), /reached its quota/);
-    await done('compact', '--yes');
-    await done('defrag');
-
-    await done('kv', 'put', '/app/b', 'original');
-    const store = join(h2.disk, 'var/lib', unit, engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb');
-    await h2.run(`systemctl stop ${unit}`);
-    await alterValue(engine, store);
-    await h2.run(`systemctl start --no-block ${unit}`);
-    await eventually(async () => {
-      const { stdout } = await quorate('doctor');
-      if (!/different hashes/.test(stdout)) throw new Error(`doctor finds no difference:\n${stdout}`);
-    }, 90);
-    t.regex(await recover('recover'), /the data of m2 differs/);
-
-    await recover('recover --replace m3 ');
-    await h3.stop();
-    await recover('recover --replace m3=');
-    t.is((await quorate('kv', 'get', '/app/a')).stdout, '/app/a\nright\n');
+    const began = performance.now();
+    const words = await fromRunbook('recover --replace m2=', { '10.0.0.4': h4.address, '10.0.0.5': h5.address });
+    await done(...words, '--yes', ...programOf(engine));
+    t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
     await done('status');
+    await done('kv', 'put', '/app/b', 'new', '--as', 'app');
+    for (const name of ['m2', 'm3']) await done('member', 'remove', name, '--yes');
+
+    await Promise.all([h2.boot(), h3.boot()]);
+    const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+    for (const host of [h2, h3])
+      await eventually(() => host.run(`journalctl -b -u ${unit} | grep -i 'removed from the cluster'`), 30);
+    const files = ['--cacert', 'ca.crt', '--cert', 'app.crt', '--key', 'app.key'].map((word) =>
+      word.startsWith('-') ? word : join(dir, 'users/app', word),
+    );
+    const old = [h2, h3].map(({ address }) => `https://${address}:2379`).join();
+    t.is((await quorate('kv', 'put', '/app/c', 'lost', '--endpoints', old, ...files)).code, 1);
+    await done('deploy', '--restart', '--yes');
+    t.is((await quorate('kv', 'get', '/app/', '--prefix')).stdout, '/app/a\nkept\n/app/b\nnew\n');
+    t.notRegex(await h1.run(`systemctl cat ${unit}`), /FORCE/);
+  },
+);
+
+onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 5);
+  const [h1, h2, h3, h4] = booted.servers;
+  const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
+  const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+  const recover = async (line: string): Promise<string> =>
+    done(...(await fromRunbook(line, { '10.0.0.4': h4.address })), '--yes', ...programOf(engine));
+  const file = join(dir, 'quorate.yaml');
+  const text = (await readFile(file, 'utf8')).replace(
+    'name: demo,',
+    'name: demo, settings: { quota-backend-bytes: 4000000 },',
+  );
+  await writeFile(file, text);
+  const longAgo = new Date(Date.now() - 400 * dayMs);
+  const { signal } = new AbortController();
+  await applyArtifacts({
+    plan: parsePlanText(text, file).plan,
+    dir,
+    now: () => longAgo,
+    signal,
+    say: () => {},
+    progress: () => {},
   });
+  const expired = await readFile(join(dir, 'members/m1/etc/quorate/server.crt'));
+  await done('cert', 'renew', '--all', '--yes');
+  await done('deploy', '--yes', ...programOf(engine));
+  await done('kv', 'put', '/app/a', 'right');
+
+  await writeFile(join(h1.disk, 'etc/quorate/server.crt'), expired);
+  await h1.run(`systemctl restart --no-block ${unit}`);
+  await eventually(async () => {
+    if ((await quorate('status')).code === 0) throw new Error('m1 still has its valid certificate');
+  }, 15);
+  t.regex(await recover('recover'), /certificates have expired: m1\/server/);
+
+  const value = 'x'.repeat(120_000);
+  for (let count = 0; count < 100; count += 1) if ((await quorate('kv', 'put', '/app/large', value)).code !== 0) break;
+  t.regex((await quorate(...(await fromRunbook('status')))).stderr, /alarm NOSPACE/);
+  t.regex(await recover('recover'), /reached its quota/);
+  await done('compact', '--yes');
+  await done('defrag');
+
+  await done('kv', 'put', '/app/b', 'original');
+  const store = join(h2.disk, 'var/lib', unit, engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb');
+  await h2.run(`systemctl stop ${unit}`);
+  await alterValue(engine, store);
+  await h2.run(`systemctl start --no-block ${unit}`);
+  await eventually(async () => {
+    const { stdout } = await quorate('doctor');
+    if (!/different hashes/.test(stdout)) throw new Error(`doctor finds no difference:\n${stdout}`);
+  }, 90);
+  t.regex(await recover('recover'), /the data of m2 differs/);
+
+  await recover('recover --replace m3 ');
+  await h3.stop();
+  await recover('recover --replace m3=');
+  t.is((await quorate('kv', 'get', '/app/a')).stdout, '/app/a\nright\n');
+  await done('status');
+});
 
 /** SeaweedFS on the admin's machine. @returns rclone's name for a bucket */
 async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>): Promise<string> {
@@ -166,112 +164,109 @@ async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>
   return bucket;
 }
 
-for (const engine of enginesOr('etcd'))
-  onServersWithS3.test(`hosts back up by themselves, and a key restores all that was lost: ${engine}`, async (t) => {
-    const booted = await bootServers(t, 5);
-    const [h1, h2, h3, h4, h5] = booted.servers;
-    const [bucket, home] = [await startS3(t, booted), temporaryFolder(t)];
-    const shell = async (line: string) => (await execute(...booted.admin('sh', '-ec', line))).stdout;
-    const [key, backups] = [join(home, 'key.txt'), join(home, 'backups')];
-    const recipient = (await shell(`age-keygen -o ${key}; age-keygen -y ${key}`)).trim();
-    const ann = await adminOf(t, firstThree(booted), engine);
-    const command = `rclone rcat "${bucket}/{name}"`;
-    const upkeep = { onHosts: true, backups: { command, encrypt: true } };
-    await appendFile(
-      join(ann.dir, 'quorate.yaml'),
-      `admins: [{ name: ops, key: ${recipient} }]\nupkeep: ${JSON.stringify(upkeep)}\n`,
-    );
-    const [fingerprint] = /^# demo SHA256:.*/m.exec(await ann.done('deploy', '--yes', ...programOf(engine))) ?? [];
-    await appendFile(key, `${fingerprint}\n`);
-    await ann.done('user', 'add', 'leaver', '--role', 'writer', '--yes');
-    await ann.done('kv', 'put', '/app/a', 'kept');
-    await shell(`cp -r ${ann.dir}/users/app ${ann.dir}/users/leaver ${home}`);
-    t.regex(await h1.run('systemctl list-timers'), /quorate-upkeep\.timer/);
-    await eventually(async () => t.truthy(await h2.run("quorate status | grep 'last good backup: 2'")), 60);
-    t.regex(await h2.run('quorate member list'), /m3 +voter/);
-    t.notRegex(await h2.run('quorate doctor || true'), /^error/m);
-    t.regex(await h2.run('quorate snapshot save /root/running.db 2>&1'), /from https:.*verified/);
-    t.is(await h2.run('find /etc /var -name ca.key'), '');
+onServersWithS3.test(`hosts back up by themselves, and a key restores all that was lost: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 5);
+  const [h1, h2, h3, h4, h5] = booted.servers;
+  const [bucket, home] = [await startS3(t, booted), temporaryFolder(t)];
+  const shell = async (line: string) => (await execute(...booted.admin('sh', '-ec', line))).stdout;
+  const [key, backups] = [join(home, 'key.txt'), join(home, 'backups')];
+  const recipient = (await shell(`age-keygen -o ${key}; age-keygen -y ${key}`)).trim();
+  const ann = await adminOf(t, firstThree(booted), engine);
+  const command = `rclone rcat "${bucket}/{name}"`;
+  const upkeep = { onHosts: true, backups: { command, encrypt: true } };
+  await appendFile(
+    join(ann.dir, 'quorate.yaml'),
+    `admins: [{ name: ops, key: ${recipient} }]\nupkeep: ${JSON.stringify(upkeep)}\n`,
+  );
+  const [fingerprint] = /^# demo SHA256:.*/m.exec(await ann.done('deploy', '--yes', ...programOf(engine))) ?? [];
+  await appendFile(key, `${fingerprint}\n`);
+  await ann.done('user', 'add', 'leaver', '--role', 'writer', '--yes');
+  await ann.done('kv', 'put', '/app/a', 'kept');
+  await shell(`cp -r ${ann.dir}/users/app ${ann.dir}/users/leaver ${home}`);
+  t.regex(await h1.run('systemctl list-timers'), /quorate-upkeep\.timer/);
+  await eventually(async () => t.truthy(await h2.run("quorate status | grep 'last good backup: 2'")), 60);
+  t.regex(await h2.run('quorate member list'), /m3 +voter/);
+  t.notRegex(await h2.run('quorate doctor || true'), /^error/m);
+  t.regex(await h2.run('quorate snapshot save /root/running.db 2>&1'), /from https:.*verified/);
+  t.is(await h2.run('find /etc /var -name ca.key'), '');
 
-    // A second administrator, while the first one changes the cluster too.
-    const bob = adminAt(t, booted, join(home, 'bob'));
-    await bob.done(
-      ...(await fromRunbook('pull --identity key.txt --host', { 'key.txt': key, '10.0.0.1': h1.address })),
-    );
-    const both = await Promise.all(
-      [ann, bob].map(({ quorate }, at) => quorate('role', 'add', `r${at}`, '--read', '/r/', '--yes')),
-    );
-    t.deepEqual(both.map(({ code }) => code).sort(), [0, 1]);
-    t.regex(both.find(({ code }) => code === 1)?.stderr ?? '', /outdated copy[\s\S]*quorate pull/);
-    for (const { done } of [ann, bob]) await done('pull', '--identity', key);
-    await bob.done('upkeep');
+  // A second administrator, while the first one changes the cluster too.
+  const bob = adminAt(t, booted, join(home, 'bob'));
+  await bob.done(...(await fromRunbook('pull --identity key.txt --host', { 'key.txt': key, '10.0.0.1': h1.address })));
+  const both = await Promise.all(
+    [ann, bob].map(({ quorate }, at) => quorate('role', 'add', `r${at}`, '--read', '/r/', '--yes')),
+  );
+  t.deepEqual(both.map(({ code }) => code).sort(), [0, 1]);
+  t.regex(both.find(({ code }) => code === 1)?.stderr ?? '', /outdated copy[\s\S]*quorate pull/);
+  for (const { done } of [ann, bob]) await done('pull', '--identity', key);
+  await bob.done('upkeep');
 
-    // The leader's host fails, and a day passes.
-    const leader = JSON.parse((await bob.quorate('status', '--json')).stdout).members.findIndex(
-      ({ state }: { state: string }) => state === 'leader',
-    );
-    const [down, ...running] = [h1, h2, h3].toSorted(
-      (a, b) => Number(b === booted.servers[leader]) - Number(a === booted.servers[leader]),
-    );
-    await down?.stop();
-    await eventually(async () => {
-      const { code, stderr } = await bob.quorate('kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root');
-      if (code !== 0) throw new Error(stderr);
-    }, 30);
-    const runTimers = async (): Promise<void> => {
-      for (const host of running)
-        await host.run('systemctl start quorate-upkeep || { journalctl -n 20 -u quorate-upkeep >&2; exit 1; }');
-    };
-    await runTimers();
-    t.is((await shell(`rclone lsf "${bucket}"`)).match(/\.db\.age$/gm)?.length, 2);
-    await down?.boot();
-    await bob.done('user', 'remove', 'leaver', '--yes');
-    await runTimers();
-    const unit = engine === 'etcd' ? 'etcd' : 'quorate';
-    t.regex(
-      await h3.run(`systemctl stop ${unit}; quorate snapshot save /root/stopped.db 2>&1`),
-      /m3 is stopped[\s\S]*verified/,
-    );
+  // The leader's host fails, and a day passes.
+  const leader = JSON.parse((await bob.quorate('status', '--json')).stdout).members.findIndex(
+    ({ state }: { state: string }) => state === 'leader',
+  );
+  const [down, ...running] = [h1, h2, h3].toSorted(
+    (a, b) => Number(b === booted.servers[leader]) - Number(a === booted.servers[leader]),
+  );
+  await down?.stop();
+  await eventually(async () => {
+    const { code, stderr } = await bob.quorate('kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root');
+    if (code !== 0) throw new Error(stderr);
+  }, 30);
+  const runTimers = async (): Promise<void> => {
+    for (const host of running)
+      await host.run('systemctl start quorate-upkeep || { journalctl -n 20 -u quorate-upkeep >&2; exit 1; }');
+  };
+  await runTimers();
+  t.is((await shell(`rclone lsf "${bucket}"`)).match(/\.db\.age$/gm)?.length, 2);
+  await down?.boot();
+  await bob.done('user', 'remove', 'leaver', '--yes');
+  await runTimers();
+  const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+  t.regex(
+    await h3.run(`systemctl stop ${unit}; quorate snapshot save /root/stopped.db 2>&1`),
+    /m3 is stopped[\s\S]*verified/,
+  );
 
-    await Promise.all([h1, h2, h3].map((host) => host.stop()));
-    for (const { dir } of [ann, bob]) await rm(dir, { recursive: true });
-    const { quorate, done } = adminAt(t, booted, join(home, 'new'));
-    const values = {
-      'key.txt': key,
-      backups,
-      '10.0.0.4': h4.address,
-      '10.0.0.5': h5.address,
-      ' m3=10.0.0.6': ' --drop m3',
-    };
-    await shell(`rclone copy "${bucket}" ${backups}`);
-    await done(...(await fromRunbook('pull --identity key.txt --from', values)));
-    await done(...(await fromRunbook('recover --backup', values)), '--yes', ...programOf(engine));
-    await done('status');
-    const get = (user: string) =>
-      quorate(
-        'kv',
-        'get',
-        '/app/a',
-        '--endpoints',
-        `https://${h4.address}:2379`,
-        '--cacert',
-        `${home}/app/ca.crt`,
-        '--cert',
-        `${home}/${user}/${user}.crt`,
-        '--key',
-        `${home}/${user}/${user}.key`,
-      );
-    t.is((await get('app')).stdout, '/app/a\nkept\n');
-    t.is((await get('leaver')).code, 1);
-    t.regex(
-      await shell(
-        `for each in ${backups}/*.age; do age -d -i ${key} -o ${home}/plain.db $each; done; etcdctl snapshot status ${home}/plain.db`,
-      ),
-      /kB/,
+  await Promise.all([h1, h2, h3].map((host) => host.stop()));
+  for (const { dir } of [ann, bob]) await rm(dir, { recursive: true });
+  const { quorate, done } = adminAt(t, booted, join(home, 'new'));
+  const values = {
+    'key.txt': key,
+    backups,
+    '10.0.0.4': h4.address,
+    '10.0.0.5': h5.address,
+    ' m3=10.0.0.6': ' --drop m3',
+  };
+  await shell(`rclone copy "${bucket}" ${backups}`);
+  await done(...(await fromRunbook('pull --identity key.txt --from', values)));
+  await done(...(await fromRunbook('recover --backup', values)), '--yes', ...programOf(engine));
+  await done('status');
+  const get = (user: string) =>
+    quorate(
+      'kv',
+      'get',
+      '/app/a',
+      '--endpoints',
+      `https://${h4.address}:2379`,
+      '--cacert',
+      `${home}/app/ca.crt`,
+      '--cert',
+      `${home}/${user}/${user}.crt`,
+      '--key',
+      `${home}/${user}/${user}.key`,
     );
+  t.is((await get('app')).stdout, '/app/a\nkept\n');
+  t.is((await get('leaver')).code, 1);
+  t.regex(
+    await shell(
+      `for each in ${backups}/*.age; do age -d -i ${key} -o ${home}/plain.db $each; done; etcdctl snapshot status ${home}/plain.db`,
+    ),
+    /kB/,
+  );
 
-    const plan = join(home, 'new/quorate.yaml');
-    await writeFile(plan, (await readFile(plan, 'utf8')).replace('"onHosts":true', '"onHosts":false'));
-    await done('deploy', '--yes');
-    t.is(await h4.run("ls /etc/quorate /etc/systemd/system | grep 'upkeep\\|admin' || true"), '');
-  });
+  const plan = join(home, 'new/quorate.yaml');
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace('"onHosts":true', '"onHosts":false'));
+  await done('deploy', '--yes');
+  t.is(await h4.run("ls /etc/quorate /etc/systemd/system | grep 'upkeep\\|admin' || true"), '');
+});

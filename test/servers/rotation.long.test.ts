@@ -1,48 +1,49 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
+import { testEngine } from '../support/engines.js';
 import { isAllowed } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.js';
-import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
-for (const engine of enginesOr('etcd'))
-  onServers.test(
-    `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
-    async (t) => {
-      const { servers, ...machines } = await bootServers(t, 3);
-      const { dir, quorate, done } = await adminOf(t, { servers, ...machines }, engine);
-      const copyKit = async (user: string): Promise<KitCopy> => {
-        const folder = temporaryFolder(t);
-        await cp(join(dir, 'users', user), folder, { recursive: true });
-        return kitIn(folder, user);
-      };
-      /** The number of members through which etcdctl can write. */
-      const writable = async (kit: KitCopy): Promise<number> => {
-        const puts = servers.map(({ address }) =>
-          isAllowed({ ...kit, endpoints: [`https://${address}:2379`], on: machines.admin }, 'put', '/app/key', 'value'),
-        );
-        return (await Promise.all(puts)).filter(Boolean).length;
-      };
-      await done('deploy', '--yes', ...programOf(engine));
-      const [oldApp, oldRoot] = [await copyKit('app'), await copyKit('root')];
+const engine = testEngine();
 
-      // Added to a rotation under way, --new-keys gives the included store three revocation lists.
-      if (engine === 'included') await done('cert', 'rotate-ca');
-      await done('cert', 'rotate-ca', '--new-keys');
-      const [newRoot, newApp] = [await copyKit('root'), await copyKit('app')];
-      t.deepEqual(await Promise.all([oldApp, newRoot, newApp].map(writable)), [3, 3, 3]);
-      await done('cert', 'revoke', certificateAt(newApp.cert).serialNumber, '--yes');
-      t.is(await writable(newApp), 0);
+onServers.test(
+  `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
+  async (t) => {
+    const { servers, ...machines } = await bootServers(t, 3);
+    const { dir, quorate, done } = await adminOf(t, { servers, ...machines }, engine);
+    const copyKit = async (user: string): Promise<KitCopy> => {
+      const folder = temporaryFolder(t);
+      await cp(join(dir, 'users', user), folder, { recursive: true });
+      return kitIn(folder, user);
+    };
+    /** The number of members through which etcdctl can write. */
+    const writable = async (kit: KitCopy): Promise<number> => {
+      const puts = servers.map(({ address }) =>
+        isAllowed({ ...kit, endpoints: [`https://${address}:2379`], on: machines.admin }, 'put', '/app/key', 'value'),
+      );
+      return (await Promise.all(puts)).filter(Boolean).length;
+    };
+    await done('deploy', '--yes', ...programOf(engine));
+    const [oldApp, oldRoot] = [await copyKit('app'), await copyKit('root')];
 
-      await servers[2].stop();
-      t.is((await quorate('cert', 'rotate-ca', '--finish')).code, 1);
-      await servers[2].boot();
-      await until('all members accept the old kit', async () => (await writable(oldApp).catch(() => 0)) === 3);
+    // Added to a rotation under way, --new-keys gives the included store three revocation lists.
+    if (engine === 'included') await done('cert', 'rotate-ca');
+    await done('cert', 'rotate-ca', '--new-keys');
+    const [newRoot, newApp] = [await copyKit('root'), await copyKit('app')];
+    t.deepEqual(await Promise.all([oldApp, newRoot, newApp].map(writable)), [3, 3, 3]);
+    await done('cert', 'revoke', certificateAt(newApp.cert).serialNumber, '--yes');
+    t.is(await writable(newApp), 0);
 
-      await done('cert', 'rotate-ca', '--finish');
-      t.deepEqual(await Promise.all([newRoot, oldRoot, newApp].map(writable)), [3, 0, 0]);
-    },
-  );
+    await servers[2].stop();
+    t.is((await quorate('cert', 'rotate-ca', '--finish')).code, 1);
+    await servers[2].boot();
+    await until('all members accept the old kit', async () => (await writable(oldApp).catch(() => 0)) === 3);
+
+    await done('cert', 'rotate-ca', '--finish');
+    t.deepEqual(await Promise.all([newRoot, oldRoot, newApp].map(writable)), [3, 0, 0]);
+  },
+);

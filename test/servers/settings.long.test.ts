@@ -1,59 +1,60 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { enginesOr } from '../support/size.js';
+import { testEngine } from '../support/engines.js';
 import { type Admin, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, folderWithPlan, refused } from './site.js';
 import { underLoad } from './under-load.js';
+
+const engine = testEngine();
 
 async function editPlan({ dir }: Admin, from: string, to: string): Promise<void> {
   const file = join(dir, 'quorate.yaml');
   await writeFile(file, (await readFile(file, 'utf8')).replace(from, to));
 }
 
-for (const engine of enginesOr('included'))
-  onServers.serial(`two clusters share hosts, and a setting is rolled out under load: ${engine}`, async (t) => {
-    const booted = await bootServers(t, 3);
-    const [h1] = booted.servers;
-    const deploy = ['deploy', '--yes', ...programOf(engine)];
-    const service = engine === 'etcd' ? 'etcd' : 'quorate';
-    const main = await folderWithPlan(t, booted, { engine });
-    const events = await folderWithPlan(t, booted, {
-      engine,
-      name: 'events',
-      ports: ', clientPort: 3379, peerPort: 3380',
-    });
-    await main.done(...deploy);
-    t.regex(await refused(t, events, ...deploy), /instance/);
-    await editPlan(events, 'run: systemd', 'run: systemd, instance: events, dataDir: /srv/events');
-    await events.done(...deploy);
-    await events.done('kv', 'put', '/app/a', 'event');
-    t.not(await h1.run('ls /srv/events'), '');
-    t.is(await h1.run(`systemctl is-active ${service} ${service}-events`), 'active\nactive\n');
-
-    const app = await clientOf(t, booted, main, 'app');
-    const large = 'x'.repeat(50_000);
-    t.is(await app('put', '/app/large', large), 'OK');
-    await editPlan(main, 'run: systemd', 'run: systemd, settings: { max-request-bytes: 20000 }');
-    await main.done('apply', '--yes');
-    t.regex(
-      await main.done('deploy', '--dry-run'),
-      /1\. m\d: upload 1 file \(settings\), restart, wait until healthy\n2\. /,
-    );
-    // Renewing must not roll out the setting.
-    await main.done('cert', 'renew', '--all', '--yes');
-    t.is(await app('put', '/app/large', large), 'OK');
-    await underLoad(t, booted, main.dir, async () => void (await main.done(...deploy)));
-    t.regex(await app('put', '/app/large', large), /request is too large/);
-
-    await main.done('deploy', '--remove', '--data', '--yes');
-    await h1.run(`systemctl restart ${service}-events`);
-    const snapshot = join(events.dir, 'backup.db');
-    await events.done('snapshot', 'save', snapshot);
-    await events.done('kv', 'put', '/app/a', 'later');
-    await events.done('cert', 'rotate-ca');
-    await events.done('snapshot', 'restore', snapshot, '--yes');
-    await events.done('cert', 'rotate-ca', '--finish');
-    t.regex(await h1.run('ls /srv/events'), /^retired-/m);
-    t.regex((await events.quorate('kv', 'get', '/app/a')).stdout, /event\n$/);
+onServers.serial(`two clusters share hosts, and a setting is rolled out under load: ${engine}`, async (t) => {
+  const booted = await bootServers(t, 3);
+  const [h1] = booted.servers;
+  const deploy = ['deploy', '--yes', ...programOf(engine)];
+  const service = engine === 'etcd' ? 'etcd' : 'quorate';
+  const main = await folderWithPlan(t, booted, { engine });
+  const events = await folderWithPlan(t, booted, {
+    engine,
+    name: 'events',
+    ports: ', clientPort: 3379, peerPort: 3380',
   });
+  await main.done(...deploy);
+  t.regex(await refused(t, events, ...deploy), /instance/);
+  await editPlan(events, 'run: systemd', 'run: systemd, instance: events, dataDir: /srv/events');
+  await events.done(...deploy);
+  await events.done('kv', 'put', '/app/a', 'event');
+  t.not(await h1.run('ls /srv/events'), '');
+  t.is(await h1.run(`systemctl is-active ${service} ${service}-events`), 'active\nactive\n');
+
+  const app = await clientOf(t, booted, main, 'app');
+  const large = 'x'.repeat(50_000);
+  t.is(await app('put', '/app/large', large), 'OK');
+  await editPlan(main, 'run: systemd', 'run: systemd, settings: { max-request-bytes: 20000 }');
+  await main.done('apply', '--yes');
+  t.regex(
+    await main.done('deploy', '--dry-run'),
+    /1\. m\d: upload 1 file \(settings\), restart, wait until healthy\n2\. /,
+  );
+  // Renewing must not roll out the setting.
+  await main.done('cert', 'renew', '--all', '--yes');
+  t.is(await app('put', '/app/large', large), 'OK');
+  await underLoad(t, booted, main.dir, async () => void (await main.done(...deploy)));
+  t.regex(await app('put', '/app/large', large), /request is too large/);
+
+  await main.done('deploy', '--remove', '--data', '--yes');
+  await h1.run(`systemctl restart ${service}-events`);
+  const snapshot = join(events.dir, 'backup.db');
+  await events.done('snapshot', 'save', snapshot);
+  await events.done('kv', 'put', '/app/a', 'later');
+  await events.done('cert', 'rotate-ca');
+  await events.done('snapshot', 'restore', snapshot, '--yes');
+  await events.done('cert', 'rotate-ca', '--finish');
+  t.regex(await h1.run('ls /srv/events'), /^retired-/m);
+  t.regex((await events.quorate('kv', 'get', '/app/a')).stdout, /event\n$/);
+});

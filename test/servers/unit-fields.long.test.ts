@@ -2,12 +2,14 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
+import { testEngine } from '../support/engines.js';
 import { execute } from '../support/programs.js';
-import { enginesOr } from '../support/size.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { clientOf, folderWithPlan } from './site.js';
+
+const engine = testEngine();
 
 /** It tries once, at boot. */
 const application = (unit: string): string => `[Unit]
@@ -42,71 +44,69 @@ async function createSite<Booted extends Servers<1> | Servers<3>>(
 const tuning = `systemd: { Unit: { After: [time-sync.target] }, Service: { Type: notify, Nice: 1, MemoryMax: 4G,
   IOSchedulingClass: best-effort, IOSchedulingPriority: 0, CPUQuota: 150%, Environment: [GOGC=90], RestartSec: 9 } }`;
 
-for (const engine of enginesOr('included')) {
-  const unit = serviceName({ engine });
+const unit = serviceName({ engine });
 
-  onServers.serial(`a unit is ready when its member listens, and has the plan's directives: ${engine}`, async (t) => {
-    const { network, admin, setFields } = await createSite(t, engine, await bootServers(t, 1));
-    const [host] = network.servers;
-    const connectsAtBoot = async (): Promise<void> => {
-      await host.stop();
-      await host.boot();
-      t.like(await propertiesOf(host, 'application'), { ActiveState: 'active' });
-    };
-    await admin.done('deploy', '--yes', ...programOf(engine));
-    await writeFile(join(host.disk, 'etc/systemd/system/application.service'), application(unit));
-    const dropIn = `/etc/systemd/system/${unit}.service.d/own.conf`;
-    await host.run(`printf '[Service]\\nRestartSec=1\\n' | install -D -m 644 /dev/stdin ${dropIn}`);
-    await host.run('systemctl enable application');
-    await connectsAtBoot();
+onServers.serial(`a unit is ready when its member listens, and has the plan's directives: ${engine}`, async (t) => {
+  const { network, admin, setFields } = await createSite(t, engine, await bootServers(t, 1));
+  const [host] = network.servers;
+  const connectsAtBoot = async (): Promise<void> => {
+    await host.stop();
+    await host.boot();
+    t.like(await propertiesOf(host, 'application'), { ActiveState: 'active' });
+  };
+  await admin.done('deploy', '--yes', ...programOf(engine));
+  await writeFile(join(host.disk, 'etc/systemd/system/application.service'), application(unit));
+  const dropIn = `/etc/systemd/system/${unit}.service.d/own.conf`;
+  await host.run(`printf '[Service]\\nRestartSec=1\\n' | install -D -m 644 /dev/stdin ${dropIn}`);
+  await host.run('systemctl enable application');
+  await connectsAtBoot();
 
-    await host.run(`kill $(systemctl show -P MainPID ${unit})`);
-    await until('the member is back', async () => {
-      const { NRestarts, ActiveState } = await propertiesOf(host, unit);
-      return NRestarts === '1' && ActiveState === 'active';
-    });
-
-    await setFields(tuning);
-    t.regex((await admin.quorate('plan')).stdout, /\+ ?MemoryMax=4G/);
-    t.regex((await admin.quorate('plan', '--live')).stdout, /MemoryMax=4G +restarts m1/);
-    await admin.done('apply', '--live', '--yes');
-    const properties = await propertiesOf(host, unit);
-    t.like(properties, {
-      Type: 'notify',
-      Nice: '1',
-      MemoryMax: String(4 * 2 ** 30),
-      IOSchedulingPriority: '0',
-      CPUQuotaPerSecUSec: '1.500000s',
-      RestartUSec: '1s',
-    });
-    t.regex(properties.After ?? '', /time-sync\.target/);
-    t.regex(await host.run(`cat /proc/${properties.MainPID}/environ`), /GOGC=90/);
-    await connectsAtBoot();
-    await admin.done('plan', '--live');
+  await host.run(`kill $(systemctl show -P MainPID ${unit})`);
+  await until('the member is back', async () => {
+    const { NRestarts, ActiveState } = await propertiesOf(host, unit);
+    return NRestarts === '1' && ActiveState === 'active';
   });
 
-  onServers.serial(`the first of three members starts alone, and a removed one stays down: ${engine}`, async (t) => {
-    const { network, admin } = await createSite(t, engine, await bootServers(t, 3));
-    const [h1, h2, h3] = network.servers;
-    await admin.done('deploy', '--yes', ...programOf(engine));
-    await Promise.all(network.servers.map((host) => host.run(`systemctl stop ${unit}`)));
-    await h1.run(`systemctl start ${unit}`);
-    t.like(await propertiesOf(h1, unit), { ActiveState: 'active', NRestarts: '0' });
-    for (const host of [h2, h3]) await host.run(`systemctl start ${unit}`);
-
-    const root = await clientOf(t, network, admin, 'root');
-    await until('m3 is removed', async () => {
-      const list = await root('member', 'list');
-      const [, id] = /^(\w+), started, m3,/m.exec(list) ?? [];
-      if (id !== undefined) await root('member', 'remove', id);
-      return id === undefined && list.includes(', m1,');
-    });
-    // Between restarts it would be "activating".
-    await until('m3 stays down', async () =>
-      /^(inactive|failed)$/.test((await propertiesOf(h3, unit)).ActiveState ?? ''),
-    );
+  await setFields(tuning);
+  t.regex((await admin.quorate('plan')).stdout, /\+ ?MemoryMax=4G/);
+  t.regex((await admin.quorate('plan', '--live')).stdout, /MemoryMax=4G +restarts m1/);
+  await admin.done('apply', '--live', '--yes');
+  const properties = await propertiesOf(host, unit);
+  t.like(properties, {
+    Type: 'notify',
+    Nice: '1',
+    MemoryMax: String(4 * 2 ** 30),
+    IOSchedulingPriority: '0',
+    CPUQuotaPerSecUSec: '1.500000s',
+    RestartUSec: '1s',
   });
-}
+  t.regex(properties.After ?? '', /time-sync\.target/);
+  t.regex(await host.run(`cat /proc/${properties.MainPID}/environ`), /GOGC=90/);
+  await connectsAtBoot();
+  await admin.done('plan', '--live');
+});
+
+onServers.serial(`the first of three members starts alone, and a removed one stays down: ${engine}`, async (t) => {
+  const { network, admin } = await createSite(t, engine, await bootServers(t, 3));
+  const [h1, h2, h3] = network.servers;
+  await admin.done('deploy', '--yes', ...programOf(engine));
+  await Promise.all(network.servers.map((host) => host.run(`systemctl stop ${unit}`)));
+  await h1.run(`systemctl start ${unit}`);
+  t.like(await propertiesOf(h1, unit), { ActiveState: 'active', NRestarts: '0' });
+  for (const host of [h2, h3]) await host.run(`systemctl start ${unit}`);
+
+  const root = await clientOf(t, network, admin, 'root');
+  await until('m3 is removed', async () => {
+    const list = await root('member', 'list');
+    const [, id] = /^(\w+), started, m3,/m.exec(list) ?? [];
+    if (id !== undefined) await root('member', 'remove', id);
+    return id === undefined && list.includes(', m1,');
+  });
+  // Between restarts it would be "activating".
+  await until('m3 stays down', async () =>
+    /^(inactive|failed)$/.test((await propertiesOf(h3, unit)).ActiveState ?? ''),
+  );
+});
 
 onServers.serial(
   '--etcd has to have the version of the plan, which a host then keeps without a download',

@@ -3,8 +3,6 @@ import type { ExecutionContext } from 'ava';
 import type { TestCluster } from './local-cluster.js';
 import type { Ended } from './quorate.js';
 
-export const engines = ['included', 'etcd'] as const;
-
 /** Runs a command that has to succeed, and returns all of its output. */
 export async function succeed(t: ExecutionContext, running: Promise<Ended>): Promise<string> {
   const { code, stdout, stderr } = await running;

@@ -1,7 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ImplementationFn } from 'ava';
-import { isLarge } from './size.js';
 
 // Programs from outside that judge ours: etcd, etcdctl, openssl, systemd-analyze…
 // Where one is missing its checks are left out, named, and counted as skipped; QUORATE_JUDGES=required makes them fail.
@@ -52,10 +51,6 @@ export const asRoot = (...programs: readonly string[]): Judge =>
 
 /** For tests of what only Linux has, such as /proc. */
 export const onLinux: Judge = process.platform === 'linux' ? judge() : unavailable('this needs Linux');
-
-/** For a slow variation of a journey that another test takes. A small run lists it as skipped. */
-export const whenLarge = (needed: Judge): Judge =>
-  isLarge ? needed : unavailable('this needs QUORATE_TEST_SIZE=large', true);
 
 /** For tests that can't run on this machine: they are skipped and listed, or fail if they are required. */
 export function unavailable(reason: string, isOptional = false): Judge {

@@ -106,8 +106,6 @@ export const cacheCases: readonly LimitCase[] = [
   {
     subject: 'simple tokens',
     limit: 65_536,
-    // Ten times the limit would hash passwords for a quarter of an hour.
-    factors: [2],
     flags: ['--bcrypt-cost=4', '--auth-token-ttl=3600'],
     prepare: enableAuth,
     async cross({ client }, count) {

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { frame, preface } from '../../support/raw-http2.js';
 import type { Outcome } from '../client.js';
-import { type LimitCase, timeoutFactors } from '../limit-case.js';
+import type { LimitCase } from '../limit-case.js';
 import { atOnce, inBatches, kibibyte, sendAndWait, spread, watchThroughGateway } from '../loads.js';
 import { whileSuspended } from '../members.js';
 import type { Scene } from '../scene.js';
@@ -50,7 +50,6 @@ export const connectionCases: readonly LimitCase[] = [
     subject: 'TLS handshake',
     variant: 'clients that connect at once',
     limit: 1024,
-    factors: [2],
     tls: true,
     cross: (scene, count) => atOnce(count, () => connectAndRead(scene)),
   },
@@ -82,7 +81,6 @@ export const connectionCases: readonly LimitCase[] = [
     subject: 'time to start a connection',
     variant: 'first bytes',
     limit: 10_000,
-    factors: timeoutFactors,
     cross: ({ openSocket }, ms) => sendAndWait(openSocket(), '', ms),
     refusal: /^closed$/,
     log: /sent no request in time/,
@@ -91,7 +89,6 @@ export const connectionCases: readonly LimitCase[] = [
     subject: 'time to start a connection',
     variant: 'HTTP/2 settings',
     limit: 10_000,
-    factors: timeoutFactors,
     cross: ({ openSocket }, ms) =>
       sendAndWait(openSocket(), Buffer.concat([preface, frame('settings', 0, 0, Buffer.of())]), ms),
     refusal: /^closed$/,
@@ -109,7 +106,6 @@ export const connectionCases: readonly LimitCase[] = [
     subject: 'request headers over HTTP/1.1',
     variant: 'time',
     limit: 10_000,
-    factors: timeoutFactors,
     cross: ({ openSocket }, ms) => sendAndWait(openSocket(), unfinishedGet, ms),
     refusal: /^408 /,
     log: /Request timeout/,
@@ -117,7 +113,6 @@ export const connectionCases: readonly LimitCase[] = [
   {
     subject: 'idle HTTP/1.1 connection',
     limit: 5000,
-    factors: timeoutFactors,
     cross: ({ openSocket }, ms) => sendAndWait(openSocket(), `${unfinishedGet}\r\n`, ms),
   },
   {
@@ -130,7 +125,6 @@ export const connectionCases: readonly LimitCase[] = [
   {
     subject: "time to send a gateway request's body",
     limit: 60_000,
-    factors: timeoutFactors,
     cross: ({ openSocket }, ms) =>
       sendAndWait(openSocket(), 'POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n{', ms),
     refusal: /^closed$/,

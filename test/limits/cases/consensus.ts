@@ -1,16 +1,13 @@
 import { kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
 import { until } from '../../support/wait.js';
 import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.js';
-import { type LimitCase, timeoutFactors } from '../limit-case.js';
+import type { LimitCase } from '../limit-case.js';
 import { atOnce, inBatches, mebibyte, spread, times } from '../loads.js';
 import { type Member, whileSuspended } from '../members.js';
 import type { Scene } from '../scene.js';
 
 const key = Buffer.from('k');
 const overloaded = /too many requests|request timed out|leader changed|no leader/;
-
-/** Ten times the limit would be half a million open streams in the test's process. */
-const pendingCallFactors = [2];
 
 /** The leader keeps its role, and requests keep waiting, for a while after its followers are suspended. */
 const patientCluster = { members: 3, flags: ['--election-timeout=15000'] };
@@ -57,7 +54,6 @@ export const consensusCases: readonly LimitCase[] = [
   {
     subject: 'time for consensus',
     limit: 7000,
-    factors: timeoutFactors,
     members: 3,
     cross: ({ client, followers }, ms) =>
       whileSuspended(followers, () => client.call(kvMethods.put, { key }, { 'grpc-timeout': `${ms}m` })),
@@ -67,7 +63,6 @@ export const consensusCases: readonly LimitCase[] = [
     subject: 'pending writes, linearizable reads, renewals',
     variant: 'writes',
     limit: 50_000,
-    factors: pendingCallFactors,
     ...patientCluster,
     cross: (scene, count) => pileUp(scene, count, (client) => client.put('k')),
     refusal: /too many requests/,
@@ -77,7 +72,6 @@ export const consensusCases: readonly LimitCase[] = [
     subject: 'pending writes, linearizable reads, renewals',
     variant: 'reads',
     limit: 50_000,
-    factors: pendingCallFactors,
     ...patientCluster,
     cross: (scene, count) => pileUp(scene, count, (client) => client.call(kvMethods.range, { key })),
     refusal: /too many requests/,
@@ -137,7 +131,6 @@ export const consensusCases: readonly LimitCase[] = [
     subject: 'size of pending writes',
     variant: 'at the leader',
     limit: 128,
-    factors: [2],
     ...patientCluster,
     cross: (scene, count) => pileUp(scene, count, (client) => client.put('k', mebibyte)),
     refusal: /too many requests/,
@@ -147,7 +140,6 @@ export const consensusCases: readonly LimitCase[] = [
     subject: 'size of pending writes',
     variant: 'at a follower',
     limit: 128,
-    factors: [2],
     ...patientCluster,
     cross: (scene, calls) =>
       spread(scene, { calls, perConnection: 32, member: scene.followers[0] }, (client) => client.put('k', mebibyte)),

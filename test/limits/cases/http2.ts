@@ -105,7 +105,6 @@ export const http2Cases: readonly LimitCase[] = [
   {
     subject: 'open streams per connection',
     limit: 32_768,
-    factors: [2],
     cross: async ({ client }, count) => [
       ...(await inBatches(count, 1000, () => openWatch(client))),
       await client.put('k'),

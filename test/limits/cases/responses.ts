@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { kvMethods, watchMethods } from '../../../cluster/wire/services.js';
 import { until } from '../../support/wait.js';
 import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.js';
-import { type LimitCase, timeoutFactors } from '../limit-case.js';
+import type { LimitCase } from '../limit-case.js';
 import { atOnce, fill, inBatches, kibibyte, mebibyte, numberedKey, numberedKeys, spread } from '../loads.js';
 
 const firstKey = { key: numberedKey(0) };
@@ -78,7 +78,6 @@ export const responseCases: readonly LimitCase[] = [
   {
     subject: 'time without reading a response',
     limit: 5000,
-    factors: timeoutFactors,
     async cross(scene, ms) {
       await fill(scene.client, 128, 64 * kibibyte);
       const pause = Promise.all([

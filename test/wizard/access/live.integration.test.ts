@@ -1,9 +1,11 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { bothEngines, testEngine } from '../../support/engines.js';
 import { asUser, etcdctlFor } from '../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { enginesOr } from '../../support/size.js';
+
+const engine = testEngine();
 
 /** A cluster that runs, and etcdctl with a kit of it. */
 async function live(t: ExecutionContext, engine: 'included' | 'etcd') {
@@ -33,7 +35,7 @@ const declared = `access:
     - { name: bot, roles: [writer], password: true }
 `;
 
-for (const engine of enginesOr('etcd')) {
+for (const engine of bothEngines) {
   judge('etcd', 'etcdctl').test(
     `access apply reconciles a running cluster with an access file: ${engine}`,
     async (t) => {
@@ -187,17 +189,15 @@ async function takesPasswords(t: ExecutionContext, cluster: TestCluster): Promis
   t.regex(readFileSync(cluster.at('access.html'), 'utf8'), /<th scope="col"><code>prefix \/app\/<\/code><\/th>/);
 }
 
-for (const engine of enginesOr('included')) {
-  judge(...(engine === 'etcd' ? ['etcd'] : [])).test(
-    `access commands export and explain permissions, set passwords, and do not lock out the operator: ${engine}`,
-    async (t) => {
-      const cluster = await appliedCluster(t, { engine });
-      cluster.writePlan((text) => text.replace('users: [', 'users: [{ name: ops, roles: [root], password: true }, '));
-      t.is((await cluster.run(['apply'])).code, 0);
-      t.is((await cluster.run(['up', '-d'])).code, 0);
-      await exportsAndExplains(t, cluster);
-      await keepsOperatorsIn(t, cluster);
-      await takesPasswords(t, cluster);
-    },
-  );
-}
+judge(...(engine === 'etcd' ? ['etcd'] : [])).test(
+  `access commands export and explain permissions, set passwords, and do not lock out the operator: ${engine}`,
+  async (t) => {
+    const cluster = await appliedCluster(t, { engine });
+    cluster.writePlan((text) => text.replace('users: [', 'users: [{ name: ops, roles: [root], password: true }, '));
+    t.is((await cluster.run(['apply'])).code, 0);
+    t.is((await cluster.run(['up', '-d'])).code, 0);
+    await exportsAndExplains(t, cluster);
+    await keepsOperatorsIn(t, cluster);
+    await takesPasswords(t, cluster);
+  },
+);

@@ -1,80 +1,80 @@
 import test from 'ava';
+import { testEngine } from '../../support/engines.js';
 import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.js';
 import { discardData, succeed } from '../../support/filled-clusters.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
+
+const engine = testEngine();
 
 const judges = judge('etcd', 'etcdctl');
 const denied = /permission denied/;
 
-for (const engine of enginesOr('included')) {
-  judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
-    const cluster = await appliedCluster(t, { engine });
-    const run = (...words: string[]) => succeed(t, cluster.run(words));
-    const edit = (from: string, to: string) => cluster.writePlan((plan) => plan.replace(from, to));
-    const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
-    await run('up', '-d');
-    await root('user', 'add', 'other', '--no-password');
-    await root('user', 'grant-role', 'other', 'writer');
-    await root('role', 'grant-permission', 'writer', 'readwrite', '/direct');
+judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
+  const cluster = await appliedCluster(t, { engine });
+  const run = (...words: string[]) => succeed(t, cluster.run(words));
+  const edit = (from: string, to: string) => cluster.writePlan((plan) => plan.replace(from, to));
+  const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
+  await run('up', '-d');
+  await root('user', 'add', 'other', '--no-password');
+  await root('user', 'grant-role', 'other', 'writer');
+  await root('role', 'grant-permission', 'writer', 'readwrite', '/direct');
 
-    edit('access: readwrite', 'access: read');
-    t.regex(
-      await run('status'),
-      /warning: role writer: .*- write prefix \/app\/.*\n(warning: .*\n)*hint: quorate apply --live/,
-    );
-    await run('upkeep');
-    t.is(await app('put', '/app/a', '1'), 'OK\n');
-    const narrowed = await run('up', '-d');
-    t.regex(narrowed, /^revoked write prefix \/app\/ from role writer$/m);
-    t.regex(narrowed, /pending: .*\n {2}role writer: - readwrite key \/direct\n/);
-    t.regex(await app('put', '/app/a', '2'), denied);
-    t.is(await app('get', '/app/a'), '/app/a\n1\n');
-    t.is(await app('put', '/direct', '1'), 'OK\n');
+  edit('access: readwrite', 'access: read');
+  t.regex(
+    await run('status'),
+    /warning: role writer: .*- write prefix \/app\/.*\n(warning: .*\n)*hint: quorate apply --live/,
+  );
+  await run('upkeep');
+  t.is(await app('put', '/app/a', '1'), 'OK\n');
+  const narrowed = await run('up', '-d');
+  t.regex(narrowed, /^revoked write prefix \/app\/ from role writer$/m);
+  t.regex(narrowed, /pending: .*\n {2}role writer: - readwrite key \/direct\n/);
+  t.regex(await app('put', '/app/a', '2'), denied);
+  t.is(await app('get', '/app/a'), '/app/a\n1\n');
+  t.is(await app('put', '/direct', '1'), 'OK\n');
 
-    edit('prefix: /app/', 'prefix: /app/public/');
-    t.regex(await run('bootstrap'), /^revoked read prefix \/app\/ from role writer$/m);
-    t.regex(await app('get', '/app/a'), denied);
+  edit('prefix: /app/', 'prefix: /app/public/');
+  t.regex(await run('bootstrap'), /^revoked read prefix \/app\/ from role writer$/m);
+  t.regex(await app('get', '/app/a'), denied);
 
-    await run('down');
-    edit('roles: [writer]', 'roles: []');
-    t.regex(await run('init', '--yes'), /^revoked role writer from user app$/m);
-    t.regex(await app('put', '/direct', '2'), denied);
-    t.regex(await root('user', 'get', 'other'), /Roles: writer/);
-    await run('access', 'apply');
-    t.notRegex(await run('status'), /warning: (role|user) /);
-  });
+  await run('down');
+  edit('roles: [writer]', 'roles: []');
+  t.regex(await run('init', '--yes'), /^revoked role writer from user app$/m);
+  t.regex(await app('put', '/direct', '2'), denied);
+  t.regex(await root('user', 'get', 'other'), /Roles: writer/);
+  await run('access', 'apply');
+  t.notRegex(await run('status'), /warning: (role|user) /);
+});
 
-  judges.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {
-    const cluster = await appliedCluster(t, { engine });
-    const run = (...words: string[]) => succeed(t, cluster.run(words));
-    const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
-    await run('up', '-d');
-    await run('user', 'add', 'dan', '--role', 'root');
-    const dan = { flags: kitFlags(cluster, 'dan') };
-    await root('user', 'grant-role', 'app', 'root');
-    await root('user', 'add', 'other', '--no-password');
-    await run('snapshot', 'save', cluster.at('../saved.db'));
-    await run('user', 'remove', 'dan', '--yes');
-    await run('user', 'add', 'eve', '--role', 'writer');
-    cluster.writePlan((plan) => plan.replace('name: app, roles: [writer]', 'name: app, roles: []'));
-    await run('access', 'apply');
+judges.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {
+  const cluster = await appliedCluster(t, { engine });
+  const run = (...words: string[]) => succeed(t, cluster.run(words));
+  const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];
+  await run('up', '-d');
+  await run('user', 'add', 'dan', '--role', 'root');
+  const dan = { flags: kitFlags(cluster, 'dan') };
+  await root('user', 'grant-role', 'app', 'root');
+  await root('user', 'add', 'other', '--no-password');
+  await run('snapshot', 'save', cluster.at('../saved.db'));
+  await run('user', 'remove', 'dan', '--yes');
+  await run('user', 'add', 'eve', '--role', 'writer');
+  cluster.writePlan((plan) => plan.replace('name: app, roles: [writer]', 'name: app, roles: []'));
+  await run('access', 'apply');
 
-    await discardData(t, cluster);
-    await run('snapshot', 'restore', cluster.at('../saved.db'));
-    const output = await run('up', '-d');
-    t.regex(output, /came back with the snapshot, but were removed since: dan$/m);
-    t.regex(output, /came back with the snapshot, and are not in the plan: other$/m);
-    t.regex(output, /missing from the snapshot: eve$/m);
-    t.is(await root('user', 'list'), 'app\neve\nother\nroot\n');
-    t.regex(await app('put', '/app/a', '1'), denied);
-    t.false(await isAllowed(dan, 'put', '/app/a', '1'));
-    t.is(await etcdctlAs(cluster, 'eve')('put', '/app/a', '1'), 'OK\n');
-    t.notRegex(await run('up', '-d'), /snapshot/);
-  });
-}
+  await discardData(t, cluster);
+  await run('snapshot', 'restore', cluster.at('../saved.db'));
+  const output = await run('up', '-d');
+  t.regex(output, /came back with the snapshot, but were removed since: dan$/m);
+  t.regex(output, /came back with the snapshot, and are not in the plan: other$/m);
+  t.regex(output, /missing from the snapshot: eve$/m);
+  t.is(await root('user', 'list'), 'app\neve\nother\nroot\n');
+  t.regex(await app('put', '/app/a', '1'), denied);
+  t.false(await isAllowed(dan, 'put', '/app/a', '1'));
+  t.is(await etcdctlAs(cluster, 'eve')('put', '/app/a', '1'), 'OK\n');
+  t.notRegex(await run('up', '-d'), /snapshot/);
+});
 
 test('without a history, a narrowed role is reported as pending; a damaged history is an error', async (t) => {
   const cluster = await appliedCluster(t);

@@ -10,9 +10,9 @@ import { requireRemovablePod } from '../../../wizard/plan/kubernetes-checks.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 import { podFaults, volumeWarnings } from '../../../wizard/runtime/statefulset/findings.js';
+import { bothEngines } from '../../support/engines.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
-import { enginesOr } from '../../support/size.js';
 
 const pods = [0, 1, 2].map((at) => `{ name: demo-${at}, host: demo-${at}.demo.store.svc }`).join(', ');
 
@@ -26,7 +26,7 @@ members: [${members}]
   return { dir, run: (...words: string[]) => runHere([...words, '--dir', dir]) };
 }
 
-for (const engine of enginesOr('included'))
+for (const engine of bothEngines)
   test(`the Secret has each pod's files but no CA key, and follows renewals and revocations: ${engine}`, async (t) => {
     const { dir, run } = await planned(t, `name: demo, engine: ${engine}`);
     const path = join(dir, 'kubernetes/secret.yaml');

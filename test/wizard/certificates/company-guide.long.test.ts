@@ -1,17 +1,18 @@
 import { CompanyPki } from '../../support/company-pki.js';
+import { engineOfRow, testEngine } from '../../support/engines.js';
 import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { enginesOfRow, enginesOr } from '../../support/size.js';
 import { rotateBetweenChains } from './company-chain.js';
 import { followCompanyGuide } from './company-guide.js';
 
+const engine = testEngine();
+
 const { serial } = judge('etcd', 'etcdctl', 'openssl', 'curl');
 
-for (const engine of enginesOr('etcd'))
-  serial(`the guide to a company's CA works on three members without a failed request: ${engine}`, (t) =>
-    followCompanyGuide(t, { engine, count: 3 }),
-  );
+serial(`the guide to a company's CA works on three members without a failed request: ${engine}`, (t) =>
+  followCompanyGuide(t, { engine, count: 3 }),
+);
 
 serial('running etcd members move to a CA that forbids the default name of peers', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd', count: 3 });
@@ -34,12 +35,12 @@ serial('three members start with four levels of CAs, and rotate to three', (t) =
   rotateBetweenChains(t, { count: 3, levels: 4, nextLevels: 3 }),
 );
 
-for (const levels of [2, 3, 4])
-  for (const engine of enginesOfRow(levels)) {
-    serial(`the guide's commands work with ${levels} levels of CAs: ${engine}`, (t) =>
-      followCompanyGuide(t, { engine }, levels),
-    );
-    serial(`a requested CA works with ${levels} levels of CAs: ${engine}`, (t) =>
-      rotateBetweenChains(t, { engine, count: 1, levels, nextLevels: levels === 4 ? 2 : levels + 1 }),
-    );
-  }
+for (const levels of [2, 3, 4]) {
+  const engine = engineOfRow(levels);
+  serial(`the guide's commands work with ${levels} levels of CAs: ${engine}`, (t) =>
+    followCompanyGuide(t, { engine }, levels),
+  );
+  serial(`a requested CA works with ${levels} levels of CAs: ${engine}`, (t) =>
+    rotateBetweenChains(t, { engine, count: 1, levels, nextLevels: levels === 4 ? 2 : levels + 1 }),
+  );
+}

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
 import { examineUnmanagedCluster } from '../../../wizard/doctor/unmanaged.js';
+import { testEngine } from '../../support/engines.js';
 import { startEtcd } from '../../support/etcd.js';
 import { etcdctlFor } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
@@ -11,8 +12,9 @@ import { appliedCluster, type TestCluster } from '../../support/local-cluster.js
 import { execute as run } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
-import { enginesOr } from '../../support/size.js';
 import { until } from '../../support/wait.js';
+
+const engine = testEngine();
 
 const surroundings = (dir: string) => ({
   dir,
@@ -96,10 +98,9 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   );
 }
 
-for (const engine of enginesOr('included'))
-  judge('etcd', 'etcdctl').test(`doctor accepts a healthy cluster, and detects each injected fault: ${engine}`, (t) =>
-    checkOf(t, engine),
-  );
+judge('etcd', 'etcdctl').test(`doctor accepts a healthy cluster, and detects each injected fault: ${engine}`, (t) =>
+  checkOf(t, engine),
+);
 
 test('doctor reports expired certificates and a missing CA certificate', async (t) => {
   const cluster = await appliedCluster(t, { now: new Date(Date.now() - 400 * 86_400_000) });

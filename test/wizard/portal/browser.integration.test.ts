@@ -7,15 +7,17 @@ import { defaultKeyType } from '#pki';
 import { quoteShell } from '#templates';
 import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
 import { browserWindow } from '../../support/chromium.js';
+import { testEngine } from '../../support/engines.js';
 import { keyTypesIn } from '../../support/keys.js';
 import { main } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { shared } from '../../support/shared-fixture.js';
 import { shell } from '../../support/shell.js';
-import { enginesOr } from '../../support/size.js';
 import { answer, openPane } from '../../support/tmux.js';
 import { done, fileOf, pageKitFolder, runPageLines, saveDownload, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
+
+const engine = testEngine();
 
 /** Opens the link, and types the code, by keyboard alone. */
 async function enter(window: BrowserContext, { link, code }: Invitation, opened?: Page): Promise<Page> {
@@ -39,32 +41,30 @@ async function download(page: Page, portal: TestPortal): Promise<string> {
   return (await page.locator('[data-lines=sh]').textContent()) ?? '';
 }
 
-for (const engine of enginesOr('etcd')) {
-  judge('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
-    `${engine}: from the link to the first put in a browser, by keyboard alone, with the lines of the page`,
-    async (t) => {
-      const portal = await runningPortal(t, { engine, keyType: defaultKeyType });
-      const invitation = await portal.invite('ann');
-      const page = await enter(await browserWindow(t), invitation);
-      t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
-      t.regex((await page.textContent('[data-by]')) ?? '', /^\S+ has invited you/);
-      const lines = await download(page, portal);
-      t.notRegex(lines, /sh -c|[;$]/);
-      const folder = pageKitFolder(portal, lines);
-      await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
-      const { stdout, stderr } = await runPageLines(portal, lines);
-      t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
-      t.true(await writes({ name: 'ann', folder }));
-      t.deepEqual(keyTypesIn(folder), ['secp384r1']);
-      t.regex(fileOf({ name: 'ann', folder }, 'ann.env'), /^#.*\n(export ETCDCTL_.*\n){4}/);
-      const elsewhere = await shell(`bash -c '. ${folder}/ann.env && test -f "$ETCDCTL_CERT"'`);
-      t.false(elsewhere.failed, elsewhere.stderr);
-      await done(t, portal.cluster, 'user', 'kit', folder);
-      // Nothing is wider than a phone.
-      t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
-    },
-  );
-}
+judge('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
+  `${engine}: from the link to the first put in a browser, by keyboard alone, with the lines of the page`,
+  async (t) => {
+    const portal = await runningPortal(t, { engine, keyType: defaultKeyType });
+    const invitation = await portal.invite('ann');
+    const page = await enter(await browserWindow(t), invitation);
+    t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
+    t.regex((await page.textContent('[data-by]')) ?? '', /^\S+ has invited you/);
+    const lines = await download(page, portal);
+    t.notRegex(lines, /sh -c|[;$]/);
+    const folder = pageKitFolder(portal, lines);
+    await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
+    const { stdout, stderr } = await runPageLines(portal, lines);
+    t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
+    t.true(await writes({ name: 'ann', folder }));
+    t.deepEqual(keyTypesIn(folder), ['secp384r1']);
+    t.regex(fileOf({ name: 'ann', folder }, 'ann.env'), /^#.*\n(export ETCDCTL_.*\n){4}/);
+    const elsewhere = await shell(`bash -c '. ${folder}/ann.env && test -f "$ETCDCTL_CERT"'`);
+    t.false(elsewhere.failed, elsewhere.stderr);
+    await done(t, portal.cluster, 'user', 'kit', folder);
+    // Nothing is wider than a phone.
+    t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
+  },
+);
 
 const sharedPortal = shared(runningPortal);
 

@@ -3,18 +3,20 @@ import { chmodSync, cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { noncePath, renewalRequestText, signedRenewalPath, signText } from '../../../wizard/portal/signed-renewal.js';
+import { testEngine } from '../../support/engines.js';
 import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { enginesOr } from '../../support/size.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts } from './key-move.js';
 import { done, fails, fileOf, isRejected, joined, jsonOf, type Kit, renews, signedIn, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
+
+const engine = testEngine();
 
 const tools = judge('etcd', 'etcdctl', 'curl', 'openssl', 'pwsh');
 
@@ -59,27 +61,26 @@ for (const [from, to, curve] of [
     }
   });
 
-for (const engine of enginesOr('etcd'))
-  tools.serial(`${engine}: users of single sign-on and revoked devices outlast a move`, async (t) => {
-    const { directory, signIn } = await runningProvider(t, false);
-    const portal = await runningPortal(t, { engine, signIn, keyType: 'ecdsa-p256' });
-    const { cluster } = portal;
-    directory.set('ann', { groups: ['ops'] });
-    const [ann, bob] = [await signedIn(t, portal, 'ann'), await joined(t, portal, 'bob')];
-    const stolen = { name: 'bob', folder: `${bob.folder}-stolen` };
-    cpSync(bob.folder, stolen.folder, { recursive: true });
-    const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
-    await beginMove(t, cluster);
-    for (const kit of [ann, stolen]) t.true(await renews(kit));
-    await done(t, cluster, 'device', 'revoke', String(devices.find(({ user }) => user === 'bob')?.id), '--yes');
-    for (const kit of [bob, stolen]) t.deepEqual([await renews(kit), await isRejected(kit)], [false, true]);
-    await done(t, cluster, 'cert', 'rotate-ca', '--finish');
-    t.true(await renews(ann));
-    await portal.restart();
-    t.deepEqual([await renews(ann), await writes(ann)], [true, true]);
-    t.deepEqual(keyTypesIn(ann.folder), ['secp384r1']);
-    t.deepEqual([await renews(stolen), await isRejected(stolen)], [false, true]);
-  });
+tools.serial(`${engine}: users of single sign-on and revoked devices outlast a move`, async (t) => {
+  const { directory, signIn } = await runningProvider(t, false);
+  const portal = await runningPortal(t, { engine, signIn, keyType: 'ecdsa-p256' });
+  const { cluster } = portal;
+  directory.set('ann', { groups: ['ops'] });
+  const [ann, bob] = [await signedIn(t, portal, 'ann'), await joined(t, portal, 'bob')];
+  const stolen = { name: 'bob', folder: `${bob.folder}-stolen` };
+  cpSync(bob.folder, stolen.folder, { recursive: true });
+  const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
+  await beginMove(t, cluster);
+  for (const kit of [ann, stolen]) t.true(await renews(kit));
+  await done(t, cluster, 'device', 'revoke', String(devices.find(({ user }) => user === 'bob')?.id), '--yes');
+  for (const kit of [bob, stolen]) t.deepEqual([await renews(kit), await isRejected(kit)], [false, true]);
+  await done(t, cluster, 'cert', 'rotate-ca', '--finish');
+  t.true(await renews(ann));
+  await portal.restart();
+  t.deepEqual([await renews(ann), await writes(ann)], [true, true]);
+  t.deepEqual(keyTypesIn(ann.folder), ['secp384r1']);
+  t.deepEqual([await renews(stolen), await isRejected(stolen)], [false, true]);
+});
 
 tools.serial('after a cancelled move, kits renew as before', async (t) => {
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });

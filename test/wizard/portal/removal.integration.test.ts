@@ -1,12 +1,14 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
+import { testEngine } from '../../support/engines.js';
 import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
-import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
 import { done, isRejected, joined, renews, snapshotOf, statusOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
+
+const engine = testEngine();
 
 const deleteLine = (cluster: TestCluster, name: string): void =>
   cluster.writePlan((text) => {
@@ -15,61 +17,59 @@ const deleteLine = (cluster: TestCluster, name: string): void =>
     return next;
   });
 
-for (const engine of enginesOr('etcd')) {
-  const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
-  serial(`${engine}: a restore brings no removed user back, and loses no user who joined later`, async (t) => {
-    const portal = await runningPortal(t, { engine });
-    const { cluster } = portal;
-    const dan = await joined(t, portal, 'dan', 'root');
-    await done(t, cluster, 'user', 'add', 'pat', '--role', 'root', '--password');
-    const password = readFileSync(cluster.at('users/pat/pat.password'), 'utf8').trim();
-    const restore = await snapshotOf(t, cluster);
-    for (const name of ['dan', 'pat']) await done(t, cluster, 'user', 'remove', name, '--yes');
-    await done(t, cluster, 'user', 'add', 'pat', '--role', 'writer');
-    const eve = await joined(t, portal, 'eve');
-    // No command sees this certificate before the restore.
-    const rob = await joined(t, portal, 'rob');
+serial(`${engine}: a restore brings no removed user back, and loses no user who joined later`, async (t) => {
+  const portal = await runningPortal(t, { engine });
+  const { cluster } = portal;
+  const dan = await joined(t, portal, 'dan', 'root');
+  await done(t, cluster, 'user', 'add', 'pat', '--role', 'root', '--password');
+  const password = readFileSync(cluster.at('users/pat/pat.password'), 'utf8').trim();
+  const restore = await snapshotOf(t, cluster);
+  for (const name of ['dan', 'pat']) await done(t, cluster, 'user', 'remove', name, '--yes');
+  await done(t, cluster, 'user', 'add', 'pat', '--role', 'writer');
+  const eve = await joined(t, portal, 'eve');
+  // No command sees this certificate before the restore.
+  const rob = await joined(t, portal, 'rob');
 
-    const said = await restore();
-    t.regex(said, /were removed since: dan\n/);
-    t.regex(said, /missing from the snapshot: eve, rob\n/);
-    const { auth } = rootClient(t, cluster);
-    t.false((await auth.userList()).includes('dan'));
-    t.false((await auth.userGet('pat')).includes('root'), 'the role of the earlier pat');
-    await t.throwsAsync(auth.authenticate('pat', password));
+  const said = await restore();
+  t.regex(said, /were removed since: dan\n/);
+  t.regex(said, /missing from the snapshot: eve, rob\n/);
+  const { auth } = rootClient(t, cluster);
+  t.false((await auth.userList()).includes('dan'));
+  t.false((await auth.userGet('pat')).includes('root'), 'the role of the earlier pat');
+  await t.throwsAsync(auth.authenticate('pat', password));
 
-    await untilRenewed(eve);
-    t.true(await writes(eve));
-    t.regex(await done(t, cluster, 'user', 'remove', 'rob', '--yes'), /^revoked [\da-f]{32}$/m);
-    for (const old of [dan, rob]) {
-      t.true(await writes(await joined(t, portal, old.name, 'root')));
-      t.is(await statusOf(old, `${portal.url}/renew`, 'POST'), '403');
-      t.true(await isRejected(old));
-    }
-  });
+  await untilRenewed(eve);
+  t.true(await writes(eve));
+  t.regex(await done(t, cluster, 'user', 'remove', 'rob', '--yes'), /^revoked [\da-f]{32}$/m);
+  for (const old of [dan, rob]) {
+    t.true(await writes(await joined(t, portal, old.name, 'root')));
+    t.is(await statusOf(old, `${portal.url}/renew`, 'POST'), '403');
+    t.true(await isRejected(old));
+  }
+});
 
-  serial(`${engine}: a user whose line is deleted is revoked, by apply and by prune`, async (t) => {
-    const portal = await runningPortal(t, { engine });
-    const { cluster } = portal;
-    const [rob, sue, tom] = [
-      await joined(t, portal, 'rob'),
-      await joined(t, portal, 'sue'),
-      await joined(t, portal, 'tom', 'root'),
-    ];
-    deleteLine(cluster, 'rob');
-    t.regex(await done(t, cluster, 'apply'), /: rob; revoked 1 certificate\n/);
-    t.false(await renews(rob));
-    deleteLine(cluster, 'sue');
-    t.regex(await done(t, cluster, 'access', 'apply', '--prune'), /sue; revoked 1 certificate\n/);
-    // Neither applied nor pruned.
-    deleteLine(cluster, 'tom');
-    for (const { name } of [tom, rob, sue]) t.true(await writes(await joined(t, portal, name)));
-    t.deepEqual(await rootClient(t, cluster).auth.userGet('tom'), ['writer']);
-    t.deepEqual(await Promise.all([rob, sue, tom].map(isRejected)), [true, true, true]);
-    t.deepEqual(await Promise.all([rob, sue, tom].map(renews)), [false, false, false]);
-  });
-}
+serial(`${engine}: a user whose line is deleted is revoked, by apply and by prune`, async (t) => {
+  const portal = await runningPortal(t, { engine });
+  const { cluster } = portal;
+  const [rob, sue, tom] = [
+    await joined(t, portal, 'rob'),
+    await joined(t, portal, 'sue'),
+    await joined(t, portal, 'tom', 'root'),
+  ];
+  deleteLine(cluster, 'rob');
+  t.regex(await done(t, cluster, 'apply'), /: rob; revoked 1 certificate\n/);
+  t.false(await renews(rob));
+  deleteLine(cluster, 'sue');
+  t.regex(await done(t, cluster, 'access', 'apply', '--prune'), /sue; revoked 1 certificate\n/);
+  // Neither applied nor pruned.
+  deleteLine(cluster, 'tom');
+  for (const { name } of [tom, rob, sue]) t.true(await writes(await joined(t, portal, name)));
+  t.deepEqual(await rootClient(t, cluster).auth.userGet('tom'), ['writer']);
+  t.deepEqual(await Promise.all([rob, sue, tom].map(isRejected)), [true, true, true]);
+  t.deepEqual(await Promise.all([rob, sue, tom].map(renews)), [false, false, false]);
+});
 
 judge('curl').serial('the portal refuses a removed user after the store and DIR were both rolled back', async (t) => {
   const portal = await runningPortal(t);

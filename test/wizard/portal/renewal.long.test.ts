@@ -3,17 +3,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { portalLockouts } from '../../../wizard/portal/lockouts.js';
+import { testEngine } from '../../support/engines.js';
 import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { enginesOr } from '../../support/size.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
 import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
+
+const engine = testEngine();
 
 function lockoutsOf({ dir, at }: TestCluster) {
   const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'quorate.yaml');
@@ -29,43 +31,41 @@ function useOldScript({ folder, name }: Kit, url: string): void {
   );
 }
 
-for (const engine of enginesOr('etcd')) {
-  const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
-  serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {
-    const portal = await runningPortal(t, { engine });
-    const { cluster } = portal;
-    const [ann, bob, old, late] = [
-      await joined(t, portal, 'ann'),
-      await joined(t, portal, 'bob'),
-      await joined(t, portal, 'old'),
-      await joined(t, portal, 'late'),
-    ];
-    useOldScript(old, portal.url);
-    t.is((await cluster.run(['cert', 'rotate-ca'])).code, 2);
-    t.true(await writes(ann));
-    t.is((await lockoutsOf(cluster)).length, 4);
-    t.true(await renews(ann));
-    t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
-    t.true(await renews(old));
-    for (const kit of [ann, bob, old, late]) t.true(await writes(kit), kit.name);
+serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {
+  const portal = await runningPortal(t, { engine });
+  const { cluster } = portal;
+  const [ann, bob, old, late] = [
+    await joined(t, portal, 'ann'),
+    await joined(t, portal, 'bob'),
+    await joined(t, portal, 'old'),
+    await joined(t, portal, 'late'),
+  ];
+  useOldScript(old, portal.url);
+  t.is((await cluster.run(['cert', 'rotate-ca'])).code, 2);
+  t.true(await writes(ann));
+  t.is((await lockoutsOf(cluster)).length, 4);
+  t.true(await renews(ann));
+  t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
+  t.true(await renews(old));
+  for (const kit of [ann, bob, old, late]) t.true(await writes(kit), kit.name);
 
-    const behind = await lockoutsOf(cluster);
-    t.like(behind, [
-      { name: 'old', reason: 'renewed with an old renew.sh, which does not update ca.crt' },
-      { name: 'late', reason: 'has not renewed since the rotation began' },
-    ]);
-    const [, remedy] = /\(or: (.*)\)$/.exec(behind[0]?.remedy ?? '') ?? [];
-    t.false((await shell(`cd ${old.folder} && ${remedy}`)).failed);
-    t.is((await lockoutsOf(cluster)).length, 1);
+  const behind = await lockoutsOf(cluster);
+  t.like(behind, [
+    { name: 'old', reason: 'renewed with an old renew.sh, which does not update ca.crt' },
+    { name: 'late', reason: 'has not renewed since the rotation began' },
+  ]);
+  const [, remedy] = /\(or: (.*)\)$/.exec(behind[0]?.remedy ?? '') ?? [];
+  t.false((await shell(`cd ${old.folder} && ${remedy}`)).failed);
+  t.is((await lockoutsOf(cluster)).length, 1);
 
-    await done(t, cluster, 'cert', 'rotate-ca', '--finish');
-    for (const kit of [ann, bob, old]) t.true(await writes(kit), kit.name);
-    t.true(await isRejected(late));
-    await untilRenewed(late);
-    t.true(await writes(late));
-  });
-}
+  await done(t, cluster, 'cert', 'rotate-ca', '--finish');
+  for (const kit of [ann, bob, old]) t.true(await writes(kit), kit.name);
+  t.true(await isRejected(late));
+  await untilRenewed(late);
+  t.true(await writes(late));
+});
 
 judge('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
   const portal = await runningPortal(t);

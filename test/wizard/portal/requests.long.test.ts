@@ -5,10 +5,10 @@ import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { browserWindow } from '../../support/chromium.js';
+import { testEngine } from '../../support/engines.js';
 import { rootClient } from '../../support/local-cluster.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { enginesOr } from '../../support/size.js';
 import { portalHere } from './here.js';
 import {
   done,
@@ -23,6 +23,8 @@ import {
   writes,
 } from './kits.js';
 import { behindNginx } from './nginx.js';
+
+const engine = testEngine();
 
 const requests = { roles: ['writer'], contact: '#platform <b>' };
 const hostileReason = '=1+1 <img src=x onerror="document.title=1"> $(touch x) \u202e';
@@ -47,88 +49,87 @@ async function sendRequest(page: Page, url: string, name: string, reason: string
   await page.getByRole('heading', { name: 'Waiting for an administrator' }).waitFor();
 }
 
-// nginx passes the path on unless its upstream ends with a slash.
-const upstreamEnds = { included: '/', etcd: '' };
+judge('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine === 'etcd' ? ['etcd'] : [])).serial(
+  `${engine}: from a request to the first put in a browser, behind nginx under a path`,
+  async (t) => {
+    const here = await portalHere(t, {}, { engine });
+    const { cluster } = here;
+    const { url } = await behindNginx(t, here.url);
+    await here.configure({ requests, url });
+    const restore = await snapshotOf(t, cluster);
+    const window = await browserWindow(t);
+    const page = await window.newPage();
+    // nginx passes the path on unless its upstream ends with a slash.
+    const stripping = await behindNginx(t, `${here.url}/`);
+    t.is((await page.goto(`${stripping.url}request`))?.status(), 200);
+    await sendRequest(page, url, 'ann', hostileReason);
+    const fingerprint = (await page.textContent('[data-fingerprint]')) ?? '';
+    await page.reload();
+    await page.getByText(fingerprint).waitFor();
 
-for (const engine of enginesOr('etcd'))
-  judge('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine === 'etcd' ? ['etcd'] : [])).serial(
-    `${engine}: from a request to the first put in a browser, behind nginx under a path`,
-    async (t) => {
-      const here = await portalHere(t, {}, { engine });
-      const { cluster } = here;
-      const { url } = await behindNginx(t, here.url + upstreamEnds[engine]);
-      await here.configure({ requests, url });
-      const restore = await snapshotOf(t, cluster);
-      const window = await browserWindow(t);
-      const page = await window.newPage();
-      await sendRequest(page, url, 'ann', hostileReason);
-      const fingerprint = (await page.textContent('[data-fingerprint]')) ?? '';
-      await page.reload();
-      await page.getByText(fingerprint).waitFor();
+    const admin = await window.newPage();
+    t.is((await admin.goto(`${url}people`))?.status(), 403);
+    const expired = await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin');
+    here.clock.aheadMs = 5 * 60_000;
+    await admin.goto(expired.link);
+    await admin.getByText('this link was used, or has expired').waitFor();
+    here.clock.aheadMs = 0;
+    t.is((await admin.goto(`${url}people`))?.status(), 403);
+    const { link } = await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin');
+    await admin.goto(link);
+    await admin.getByText(fingerprint).waitFor();
+    t.is(await admin.textContent('blockquote'), hostileReason.slice(0, -2));
+    await checkLayout(t, admin);
+    const downloaded = page.waitForEvent('download', { timeout: 90_000 });
+    await admin.getByLabel('Last day of access').fill('2099-01-31');
+    await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
+    await admin.getByRole('status').getByText('ann: granted role writer until 2099-01-31').waitFor();
+    await saveDownload(here, await downloaded);
+    await page.reload();
+    await page.getByRole('heading', { name: 'You have access' }).waitFor();
+    await checkLayout(t, page);
+    t.is(await page.evaluate('localStorage.length'), 0);
+    await done(t, cluster, 'kv', 'put', '/app/first', 'value');
+    const lines = (await page.textContent('[data-lines=sh]')) ?? '';
+    const ann = { name: 'ann', folder: pageKitFolder(here, lines) };
+    const { stdout, stderr } = await runPageLines(here, lines);
+    t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
+    t.true(await writes(ann));
 
-      const admin = await window.newPage();
-      t.is((await admin.goto(`${url}people`))?.status(), 403);
-      const expired = await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin');
-      here.clock.aheadMs = 5 * 60_000;
-      await admin.goto(expired.link);
-      await admin.getByText('this link was used, or has expired').waitFor();
-      here.clock.aheadMs = 0;
-      t.is((await admin.goto(`${url}people`))?.status(), 403);
-      const { link } = await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin');
-      await admin.goto(link);
-      await admin.getByText(fingerprint).waitFor();
-      t.is(await admin.textContent('blockquote'), hostileReason.slice(0, -2));
-      await checkLayout(t, admin);
-      const downloaded = page.waitForEvent('download', { timeout: 90_000 });
-      await admin.getByLabel('Last day of access').fill('2099-01-31');
-      await admin.getByRole('button', { name: 'Approve the request of ann' }).click();
-      await admin.getByRole('status').getByText('ann: granted role writer until 2099-01-31').waitFor();
-      await saveDownload(here, await downloaded);
-      await page.reload();
-      await page.getByRole('heading', { name: 'You have access' }).waitFor();
-      await checkLayout(t, page);
-      t.is(await page.evaluate('localStorage.length'), 0);
-      await done(t, cluster, 'kv', 'put', '/app/first', 'value');
-      const lines = (await page.textContent('[data-lines=sh]')) ?? '';
-      const ann = { name: 'ann', folder: pageKitFolder(here, lines) };
-      const { stdout, stderr } = await runPageLines(here, lines);
-      t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
-      t.true(await writes(ann));
+    await admin.getByRole('link', { name: 'History' }).click();
+    await admin.getByRole('searchbox').fill('ann granted');
+    await admin.keyboard.press('Enter');
+    await admin.getByRole('heading', { name: '1 event' }).waitFor();
+    t.regex((await cluster.run(['access', 'history', '--csv'])).stdout, /,request,"'=1\+1 <img/);
+    await admin.getByRole('button', { name: 'Sign out' }).click();
+    await admin.goto(link);
+    await admin.getByRole('alert').getByText('this link was used').waitFor();
+    t.is((await admin.goto(`${url}people`))?.status(), 403);
 
-      await admin.getByRole('link', { name: 'History' }).click();
-      await admin.getByRole('searchbox').fill('ann granted');
-      await admin.keyboard.press('Enter');
-      await admin.getByRole('heading', { name: '1 event' }).waitFor();
-      t.regex((await cluster.run(['access', 'history', '--csv'])).stdout, /,request,"'=1\+1 <img/);
-      await admin.getByRole('button', { name: 'Sign out' }).click();
-      await admin.goto(link);
-      await admin.getByRole('alert').getByText('this link was used').waitFor();
-      t.is((await admin.goto(`${url}people`))?.status(), 403);
+    await done(t, cluster, 'access', 'apply', '--prune');
+    await restore();
+    t.true(await writes(ann));
+    t.like((await jsonOf(t, cluster, 'user', 'list')).users?.at(-1), {
+      name: 'ann',
+      key: 'request',
+      until: { writer: '2099-02-01T00:00:00.000Z' },
+    });
+    await done(t, cluster, 'user', 'revoke', 'ann', 'writer');
+    await here.portal.maintain();
+    t.false(await writes(ann));
+    await done(t, cluster, 'user', 'grant', 'ann', 'writer');
+    t.true(await writes(ann));
+    await done(t, cluster, 'user', 'remove', 'ann', '--yes');
+    await here.portal.maintain();
+    t.false((await rootClient(t, cluster).auth.userList()).includes('ann'));
+    t.true(await isRejected(ann));
+    t.false(await renews(ann));
 
-      await done(t, cluster, 'access', 'apply', '--prune');
-      await restore();
-      t.true(await writes(ann));
-      t.like((await jsonOf(t, cluster, 'user', 'list')).users?.at(-1), {
-        name: 'ann',
-        key: 'request',
-        until: { writer: '2099-02-01T00:00:00.000Z' },
-      });
-      await done(t, cluster, 'user', 'revoke', 'ann', 'writer');
-      await here.portal.maintain();
-      t.false(await writes(ann));
-      await done(t, cluster, 'user', 'grant', 'ann', 'writer');
-      t.true(await writes(ann));
-      await done(t, cluster, 'user', 'remove', 'ann', '--yes');
-      await here.portal.maintain();
-      t.false((await rootClient(t, cluster).auth.userList()).includes('ann'));
-      t.true(await isRejected(ann));
-      t.false(await renews(ann));
-
-      await sendRequest(await window.newPage(), url, 'bob', 'curiosity');
-      await done(t, cluster, 'user', 'reject', 'bob', '--reason', 'ask <your> lead');
-      await window.pages().at(-1)?.getByRole('alert').getByText('rejected your request (ask <your> lead)').waitFor();
-    },
-  );
+    await sendRequest(await window.newPage(), url, 'bob', 'curiosity');
+    await done(t, cluster, 'user', 'reject', 'bob', '--reason', 'ask <your> lead');
+    await window.pages().at(-1)?.getByRole('alert').getByText('rejected your request (ask <your> lead)').waitFor();
+  },
+);
 
 const newKey = (): string =>
   generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' }).toString();

@@ -1,5 +1,6 @@
 import { describeLastRequest } from '../../../wizard/portal/request-state.js';
 import { browserWindow } from '../../support/chromium.js';
+import { testEngine } from '../../support/engines.js';
 import { etcdctlFor, isAllowed } from '../../support/etcdctl.js';
 import { runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
@@ -19,7 +20,7 @@ judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
   async (t) => {
     const { directory, signIn } = await runningProvider(t, false);
     const settings = { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS };
-    const here = await portalHere(t, { requests, signIn: settings }, { engine: 'etcd' });
+    const here = await portalHere(t, { requests, signIn: settings }, { engine: testEngine() });
     const { cluster, url, portal, clock } = here;
     await signIn.start(`${url}/sign-in/callback`);
     directory.set('ann', { groups: ['dev'] });

@@ -10,12 +10,12 @@ import {
   signResponse,
   signText,
 } from '../../../wizard/portal/signed-renewal.js';
+import { testEngine } from '../../support/engines.js';
 import { rootClient } from '../../support/local-cluster.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { enginesOr } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { portalHere } from './here.js';
@@ -34,6 +34,8 @@ import {
   writes,
 } from './kits.js';
 import { runningPortal } from './portal.js';
+
+const engine = testEngine();
 
 const tools = ['etcdctl', 'curl', 'openssl'];
 
@@ -164,73 +166,72 @@ judge(...tools, 'pwsh').test(
   },
 );
 
-for (const engine of enginesOr('etcd'))
-  judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
-    `${engine}: devices, links and grants end one by one, also after a restore`,
-    async (t) => {
-      const here = await portalHere(t, { graceDays: 30 }, { engine });
-      const { cluster, home } = here;
-      const [laptop, desktop, tablet] = [
-        await joined(t, here, 'ann'),
-        await joined(t, here, 'ann'),
-        await joined(t, here, 'ann'),
-      ];
-      const [stolen, earlier] = [copyOf(laptop, 'stolen'), copyOf(tablet, 'earlier')];
-      for (const kit of [laptop, tablet]) t.true(await renews(kit));
-      writeFileSync(join(home, 'people.csv'), 'Name;Role;Until\r\nbob;writer;2099-01-31\r\ncy;;\r\n');
-      t.regex(
-        await fails(t, cluster, 'invite', '--from', join(home, 'people.csv')),
-        /cy is not in the plan yet, and needs a role/,
-      );
-      const { invitations: [bob, cy] = [] } = await jsonOf(
-        t,
-        cluster,
-        'invite',
-        '--from',
-        join(home, 'people.csv'),
-        '--role',
-        'writer',
-      );
-      const restore = await snapshotOf(t, cluster);
+judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
+  `${engine}: devices, links and grants end one by one, also after a restore`,
+  async (t) => {
+    const here = await portalHere(t, { graceDays: 30 }, { engine });
+    const { cluster, home } = here;
+    const [laptop, desktop, tablet] = [
+      await joined(t, here, 'ann'),
+      await joined(t, here, 'ann'),
+      await joined(t, here, 'ann'),
+    ];
+    const [stolen, earlier] = [copyOf(laptop, 'stolen'), copyOf(tablet, 'earlier')];
+    for (const kit of [laptop, tablet]) t.true(await renews(kit));
+    writeFileSync(join(home, 'people.csv'), 'Name;Role;Until\r\nbob;writer;2099-01-31\r\ncy;;\r\n');
+    t.regex(
+      await fails(t, cluster, 'invite', '--from', join(home, 'people.csv')),
+      /cy is not in the plan yet, and needs a role/,
+    );
+    const { invitations: [bob, cy] = [] } = await jsonOf(
+      t,
+      cluster,
+      'invite',
+      '--from',
+      join(home, 'people.csv'),
+      '--role',
+      'writer',
+    );
+    const restore = await snapshotOf(t, cluster);
 
-      const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
-      t.like(devices, [{ user: 'ann', state: 'valid' }, { user: 'ann' }, { user: 'ann' }]);
-      t.regex(await fails(t, cluster, 'device', 'revoke', String(devices[0]?.name), '--yes'), /name one by its id/);
-      t.regex(await fails(t, cluster, 'device', 'revoke', 'ann', '--yes'), /"ann" matches .* of ann, /);
-      t.regex(
-        await done(t, cluster, 'device', 'revoke', String(devices[0]?.id).slice(0, 8), '--yes'),
-        /with 2 valid certificates/,
-      );
-      const serial = (await shell(`openssl x509 -noout -serial -in ${tablet.folder}/ann.crt`)).stdout.slice(7).trim();
-      await done(t, cluster, 'cert', 'revoke', serial, '--yes');
-      await done(t, cluster, 'invite', 'bob', '--withdraw');
-      t.regex(await done(t, cluster, 'invite', 'cy'), /the earlier link no longer works for: cy/);
-      await restore();
+    const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
+    t.like(devices, [{ user: 'ann', state: 'valid' }, { user: 'ann' }, { user: 'ann' }]);
+    t.regex(await fails(t, cluster, 'device', 'revoke', String(devices[0]?.name), '--yes'), /name one by its id/);
+    t.regex(await fails(t, cluster, 'device', 'revoke', 'ann', '--yes'), /"ann" matches .* of ann, /);
+    t.regex(
+      await done(t, cluster, 'device', 'revoke', String(devices[0]?.id).slice(0, 8), '--yes'),
+      /with 2 valid certificates/,
+    );
+    const serial = (await shell(`openssl x509 -noout -serial -in ${tablet.folder}/ann.crt`)).stdout.slice(7).trim();
+    await done(t, cluster, 'cert', 'revoke', serial, '--yes');
+    await done(t, cluster, 'invite', 'bob', '--withdraw');
+    t.regex(await done(t, cluster, 'invite', 'cy'), /the earlier link no longer works for: cy/);
+    await restore();
 
-      for (const kit of [laptop, stolen, tablet, earlier]) t.false(await renews(kit));
-      t.deepEqual(await Promise.all([laptop, stolen, tablet, earlier].map(isRejected)), [true, true, true, true]);
-      await untilRenewed(desktop);
-      t.true(await writes(desktop));
-      const joining = ({ link, code }: Record<string, unknown> = {}, folder = join(home, 'unused')) =>
-        quorate(['join', String(link), '--code-env', 'CODE', '--out', folder], '', { CODE: String(code) });
-      for (const each of [bob, cy]) t.regex((await joining(each)).stderr, /this invitation was withdrawn/);
-      rmSync(join(stolen.folder, 'ann.crt'));
-      t.regex((await joining(await jsonOf(t, cluster, 'invite', 'ann'), stolen.folder)).stderr, /this key was revoked/);
-      const { events = [] } = await jsonOf(t, cluster, 'access', 'history', '--events', '--user', 'ann');
-      t.is(events.filter(({ kind }) => kind === 'device-revoked').length, 2);
+    for (const kit of [laptop, stolen, tablet, earlier]) t.false(await renews(kit));
+    t.deepEqual(await Promise.all([laptop, stolen, tablet, earlier].map(isRejected)), [true, true, true, true]);
+    await untilRenewed(desktop);
+    t.true(await writes(desktop));
+    const joining = ({ link, code }: Record<string, unknown> = {}, folder = join(home, 'unused')) =>
+      quorate(['join', String(link), '--code-env', 'CODE', '--out', folder], '', { CODE: String(code) });
+    for (const each of [bob, cy]) t.regex((await joining(each)).stderr, /this invitation was withdrawn/);
+    rmSync(join(stolen.folder, 'ann.crt'));
+    t.regex((await joining(await jsonOf(t, cluster, 'invite', 'ann'), stolen.folder)).stderr, /this key was revoked/);
+    const { events = [] } = await jsonOf(t, cluster, 'access', 'history', '--events', '--user', 'ann');
+    t.is(events.filter(({ kind }) => kind === 'device-revoked').length, 2);
 
-      await done(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');
-      const { auth } = rootClient(t, cluster);
-      await eventually(
-        'the portal has revoked the role',
-        async () => !(await auth.userGet('ann')).includes('root') || undefined,
-      );
-      t.deepEqual(await auth.userGet('bob'), ['writer']);
-      // As people do on a test cluster.
-      await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
-      t.true(await renews(desktop));
-    },
-  );
+    await done(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');
+    const { auth } = rootClient(t, cluster);
+    await eventually(
+      'the portal has revoked the role',
+      async () => !(await auth.userGet('ann')).includes('root') || undefined,
+    );
+    t.deepEqual(await auth.userGet('bob'), ['writer']);
+    // As people do on a test cluster.
+    await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
+    t.true(await renews(desktop));
+  },
+);
 
 judge(...tools).test(
   'kits outlast a new certificate of the portal; those of the previous release after one line',

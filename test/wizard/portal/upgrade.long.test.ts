@@ -3,123 +3,120 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
+import { engineOfRow } from '../../support/engines.js';
 import { etcdctlAs } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { enginesOfRow } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
-for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries())
-  for (const engine of enginesOfRow(row))
-    judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
-      `${engine}: users of ${release} keep their access and their history`,
-      async (t) => {
-        const released = await releasedMain(release);
-        const { directory, signIn } = await runningProvider(t, false);
-        const portal = await runningPortal(t, {
-          engine,
-          signIn,
-          program: released,
-          prepare: () => ({ requests: { roles: ['writer'] } }),
-        });
-        const { cluster, url } = portal;
-        const old = async (line: string): Promise<string> =>
-          (await execute(process.execPath, [released, ...line.split(' '), '--dir', cluster.dir])).stdout;
-        const invited = async (line: string): Promise<Kit> => {
-          const { name, link, code } = JSON.parse(await old(`invite ${line} --json`));
-          return { name, folder: await joinWith(t, portal, link, code) };
-        };
-        for (const name of ['leo', 'olga', 'tia', 'gone'])
-          directory.set(name, { groups: [name === 'tia' ? 'dev' : 'ops'] });
-        const [leo, tia, gone] = [
-          await signedIn(t, portal, 'leo'),
-          await signedIn(t, portal, 'tia'),
-          await signedIn(t, portal, 'gone'),
-        ];
-        await signedIn(t, portal, 'olga');
-        const sharesNames = release === '0.2.0';
-        if (sharesNames) await invited('olga --role writer');
-        directory.delete('gone');
-        t.false(await renews(gone));
-        await shell(`openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 | openssl pkey -pubout |
+for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
+  const engine = engineOfRow(row);
+  judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
+    `${engine}: users of ${release} keep their access and their history`,
+    async (t) => {
+      const released = await releasedMain(release);
+      const { directory, signIn } = await runningProvider(t, false);
+      const portal = await runningPortal(t, {
+        engine,
+        signIn,
+        program: released,
+        prepare: () => ({ requests: { roles: ['writer'] } }),
+      });
+      const { cluster, url } = portal;
+      const old = async (line: string): Promise<string> =>
+        (await execute(process.execPath, [released, ...line.split(' '), '--dir', cluster.dir])).stdout;
+      const invited = async (line: string): Promise<Kit> => {
+        const { name, link, code } = JSON.parse(await old(`invite ${line} --json`));
+        return { name, folder: await joinWith(t, portal, link, code) };
+      };
+      for (const name of ['leo', 'olga', 'tia', 'gone'])
+        directory.set(name, { groups: [name === 'tia' ? 'dev' : 'ops'] });
+      const [leo, tia, gone] = [
+        await signedIn(t, portal, 'leo'),
+        await signedIn(t, portal, 'tia'),
+        await signedIn(t, portal, 'gone'),
+      ];
+      await signedIn(t, portal, 'olga');
+      const sharesNames = release === '0.2.0';
+      if (sharesNames) await invited('olga --role writer');
+      directory.delete('gone');
+      t.false(await renews(gone));
+      await shell(`openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 | openssl pkey -pubout |
       curl -sk --data-urlencode key@- -d name=bob -d role=writer -d reason=work ${url}/request`);
-        for (const line of [
-          'user approve bob --until 30d --yes',
-          'user add dan --role root --password',
-          'user add eve --role writer',
-          'user grant eve root --until 30d',
-          'user remove dan --yes',
-        ])
-          await old(line);
-        const kits = [leo, tia, await invited('ann --role writer --until 30d'), await invited('bob')];
-        const root = etcdctlAs(cluster, 'root');
-        await root('user', 'add', 'other', '--no-password');
-        await root('user', 'grant-role', 'other', 'writer');
-        await old('apply');
-        const access = async () =>
-          Promise.all(
-            (await root('user', 'list'))
-              .trim()
-              .split('\n')
-              .map((name) => root('user', 'get', name)),
-          );
-        const [accessBefore, { grants }] = [await access(), JSON.parse(await old('access history --json'))];
-        const expectSame = async (when: string): Promise<void> => {
-          t.deepEqual(await access(), accessBefore, when);
-          t.deepEqual((await jsonOf(t, cluster, 'access', 'history')).grants, grants, when);
-          for (const kit of kits) t.true((await renews(kit)) && (await writes(kit)), `${kit.name} ${when}`);
-        };
-
-        await done(t, cluster, 'apply');
-        await expectSame('with the previous portal');
-        if (sharesNames)
-          t.regex(
-            await done(t, cluster, 'status'),
-            /user olga: both the plan and single sign-on have given out this name/,
-          );
-        const restore = await snapshotOf(t, cluster);
-
-        const accounts = cluster.at('portal-state/accounts');
-        const migrate = async (): Promise<void> => {
-          await portal.restart();
-          await eventually(
-            'the accounts are migrated',
-            () =>
-              (existsSync(accounts) &&
-                readdirSync(accounts).filter((file) => file.endsWith('.json')).length === (sharesNames ? 3 : 4)) ||
-              undefined,
-          );
-        };
-        await migrate();
-        // As if it had been killed between its two steps.
-        await portal.stop();
-        rmSync(accounts, { recursive: true });
-        await migrate();
-        await done(t, cluster, 'apply');
-        await expectSame('with the new portal');
-        t.deepEqual(
-          JSON.parse(await old('access history --json')).grants,
-          grants,
-          'the release still reads the history',
+      for (const line of [
+        'user approve bob --until 30d --yes',
+        'user add dan --role root --password',
+        'user add eve --role writer',
+        'user grant eve root --until 30d',
+        'user remove dan --yes',
+      ])
+        await old(line);
+      const kits = [leo, tia, await invited('ann --role writer --until 30d'), await invited('bob')];
+      const root = etcdctlAs(cluster, 'root');
+      await root('user', 'add', 'other', '--no-password');
+      await root('user', 'grant-role', 'other', 'writer');
+      await old('apply');
+      const access = async () =>
+        Promise.all(
+          (await root('user', 'list'))
+            .trim()
+            .split('\n')
+            .map((name) => root('user', 'get', name)),
         );
-        await old('user list');
-        // It would revoke the group's role from the shared name.
-        if (!sharesNames) await old('access apply');
-        await expectSame('after commands of the release');
+      const [accessBefore, { grants }] = [await access(), JSON.parse(await old('access history --json'))];
+      const expectSame = async (when: string): Promise<void> => {
+        t.deepEqual(await access(), accessBefore, when);
+        t.deepEqual((await jsonOf(t, cluster, 'access', 'history')).grants, grants, when);
+        for (const kit of kits) t.true((await renews(kit)) && (await writes(kit)), `${kit.name} ${when}`);
+      };
 
-        directory.delete('leo');
-        t.false(await renews(leo));
-        await restore();
-        t.false(await writes(leo), 'an old snapshot does not bring a leaver back');
-        await untilRenewed(tia);
-      },
-    );
+      await done(t, cluster, 'apply');
+      await expectSame('with the previous portal');
+      if (sharesNames)
+        t.regex(
+          await done(t, cluster, 'status'),
+          /user olga: both the plan and single sign-on have given out this name/,
+        );
+      const restore = await snapshotOf(t, cluster);
+
+      const accounts = cluster.at('portal-state/accounts');
+      const migrate = async (): Promise<void> => {
+        await portal.restart();
+        await eventually(
+          'the accounts are migrated',
+          () =>
+            (existsSync(accounts) &&
+              readdirSync(accounts).filter((file) => file.endsWith('.json')).length === (sharesNames ? 3 : 4)) ||
+            undefined,
+        );
+      };
+      await migrate();
+      // As if it had been killed between its two steps.
+      await portal.stop();
+      rmSync(accounts, { recursive: true });
+      await migrate();
+      await done(t, cluster, 'apply');
+      await expectSame('with the new portal');
+      t.deepEqual(JSON.parse(await old('access history --json')).grants, grants, 'the release still reads the history');
+      await old('user list');
+      // It would revoke the group's role from the shared name.
+      if (!sharesNames) await old('access apply');
+      await expectSame('after commands of the release');
+
+      directory.delete('leo');
+      t.false(await renews(leo));
+      await restore();
+      t.false(await writes(leo), 'an old snapshot does not bring a leaver back');
+      await untilRenewed(tia);
+    },
+  );
+}
 
 judge('etcdctl', 'curl', 'openssl', 'script').serial(
   'kits and portals of 0.3.0 and of this build work together',

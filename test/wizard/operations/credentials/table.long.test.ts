@@ -1,5 +1,5 @@
+import { engineOfRow } from '../../../support/engines.js';
 import { judge } from '../../../support/required-tools.js';
-import { enginesOfRow } from '../../../support/size.js';
 import { portalHere } from '../../portal/here.js';
 import { done } from '../../portal/kits.js';
 import { runningProvider } from '../../portal/provider.js';
@@ -8,35 +8,36 @@ import { TestClients } from './clients.js';
 import { jobUser, type Setting } from './holders.js';
 import { checkCell, type HolderKind, rows } from './table.js';
 
-for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries())
-  for (const engine of enginesOfRow(row))
-    judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
-      `${engine}: after ${title}, only what it names works`,
-      async (t) => {
-        const { directory, signIn } = await runningProvider(t, false);
-        const { issuer, caFile, sign } = await tokenIssuer(t);
-        const settings = {
-          requests: { roles: ['root'] },
-          signIn: { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS },
-        };
-        const here = await portalHere(t, settings, { engine });
-        await signIn.start(`${here.url}/sign-in/callback`);
-        const setting: Setting = {
-          ...here,
-          t,
-          clients: new TestClients(t, here.cluster),
-          addAccount: (name) => directory.set(name, { groups: ['dev'] }),
-          signJobToken: sign,
-        };
-        if ('job' in rows[title].stillWorks) {
-          here.cluster.writePlan((text) =>
-            text.replace('users: [', `$&{ name: ${jobUser}, roles: [writer], key: portal }, `),
-          );
-          const job = { user: jobUser, issuer, caFile, audience: 'demo', claims: { repository: 'example/shop' } };
-          await here.configure({ ...settings, jobs: [job] });
-          await done(t, here.cluster, 'access', 'apply');
-        }
-        for (const kind of Object.keys(rows[title].stillWorks))
-          await checkCell(setting, engine, title, kind as HolderKind);
-      },
-    );
+for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries()) {
+  const engine = engineOfRow(row);
+  judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
+    `${engine}: after ${title}, only what it names works`,
+    async (t) => {
+      const { directory, signIn } = await runningProvider(t, false);
+      const { issuer, caFile, sign } = await tokenIssuer(t);
+      const settings = {
+        requests: { roles: ['root'] },
+        signIn: { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS },
+      };
+      const here = await portalHere(t, settings, { engine });
+      await signIn.start(`${here.url}/sign-in/callback`);
+      const setting: Setting = {
+        ...here,
+        t,
+        clients: new TestClients(t, here.cluster),
+        addAccount: (name) => directory.set(name, { groups: ['dev'] }),
+        signJobToken: sign,
+      };
+      if ('job' in rows[title].stillWorks) {
+        here.cluster.writePlan((text) =>
+          text.replace('users: [', `$&{ name: ${jobUser}, roles: [writer], key: portal }, `),
+        );
+        const job = { user: jobUser, issuer, caFile, audience: 'demo', claims: { repository: 'example/shop' } };
+        await here.configure({ ...settings, jobs: [job] });
+        await done(t, here.cluster, 'access', 'apply');
+      }
+      for (const kind of Object.keys(rows[title].stillWorks))
+        await checkCell(setting, engine, title, kind as HolderKind);
+    },
+  );
+}

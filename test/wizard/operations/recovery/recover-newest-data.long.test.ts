@@ -5,12 +5,14 @@ import { createServer } from 'node:net';
 import { rebuildStateSection } from '../../../../wizard/dir/rebuild-record.js';
 import { memberSchema } from '../../../../wizard/plan/schema.js';
 import { stopMember, stopMembers } from '../../../../wizard/runtime/local/member-process.js';
+import { testEngine } from '../../../support/engines.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
-import { enginesOr } from '../../../support/size.js';
+
+const engine = testEngine();
 
 const storedValue = async ({ at }: TestCluster, key: string): Promise<string> =>
   (await inKit(at('users/root'), 'root', `etcdctl get --command-timeout=30s --print-value-only ${key}`)).stdout.trim();
@@ -36,34 +38,32 @@ const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
   stage,
 });
 
-for (const engine of enginesOr('etcd')) {
-  const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
-  test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
-    const { cluster, run, done } = await prepared(t, { engine, count: 3 });
-    await done('up -d');
-    await done(`snapshot save ${cluster.at('start.db')}`);
-    await done('down');
-    loseData(cluster, 'm2', 'm3');
-    await killRecovery(cluster, 'created a new cluster');
-    t.regex(
-      (await run('status')).stderr,
-      /m2: .* not in the cluster\n.*m3: .* not in the cluster\n(warning: .*\n)*hint: quorate recover/,
-    );
-    await done(`snapshot restore ${cluster.at('start.db')} --yes`);
+test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
+  const { cluster, run, done } = await prepared(t, { engine, count: 3 });
+  await done('up -d');
+  await done(`snapshot save ${cluster.at('start.db')}`);
+  await done('down');
+  loseData(cluster, 'm2', 'm3');
+  await killRecovery(cluster, 'created a new cluster');
+  t.regex(
+    (await run('status')).stderr,
+    /m2: .* not in the cluster\n.*m3: .* not in the cluster\n(warning: .*\n)*hint: quorate recover/,
+  );
+  await done(`snapshot restore ${cluster.at('start.db')} --yes`);
 
-    for (const others of ['running', 'stopped']) {
-      // A restore with 0.2.0 left the record behind.
-      await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'start'));
-      await stopMember(cluster.dir, 'm1');
-      await done(`kv put /app/a ${others}`);
-      if (others === 'stopped') await done('down');
-      t.notRegex(await done('recover --yes'), /unfinished|new cluster/);
-      t.is(await storedValue(cluster, '/app/a'), others);
-      t.is(await rebuildStateSection.read(cluster.dir), undefined);
-    }
-  });
-}
+  for (const others of ['running', 'stopped']) {
+    // A restore with 0.2.0 left the record behind.
+    await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'start'));
+    await stopMember(cluster.dir, 'm1');
+    await done(`kv put /app/a ${others}`);
+    if (others === 'stopped') await done('down');
+    t.notRegex(await done('recover --yes'), /unfinished|new cluster/);
+    t.is(await storedValue(cluster, '/app/a'), others);
+    t.is(await rebuildStateSection.read(cluster.dir), undefined);
+  }
+});
 
 judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
   const { cluster, run, done } = await prepared(t, { count: 2 });

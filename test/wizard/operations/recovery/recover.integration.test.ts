@@ -5,13 +5,13 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { dayMs } from '#pki';
+import { bothEngines } from '../../../support/engines.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
-import { enginesOr } from '../../../support/size.js';
 
-for (const engine of enginesOr('etcd')) {
+for (const engine of bothEngines) {
   const check = (engine === 'etcd' ? judge('etcd') : judge()).test;
 
   check(`a full store is reported, and recover makes it accept writes again: ${engine}`, async (t) => {

@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
+import { bothEngines } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
-import { discardData, engines, succeed } from '../../../support/filled-clusters.js';
+import { discardData, succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
@@ -19,7 +20,7 @@ function memberFlags({ members: [member] }: TestCluster, dataDir: string): reado
   ];
 }
 
-for (const engine of engines) {
+for (const engine of bothEngines) {
   judges.test(`--data-dir restores for the engine of the plan: ${engine}`, async (t) => {
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));

@@ -4,8 +4,9 @@ import test from 'ava';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { bothEngines } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
-import { discardData, engines, succeed } from '../../../support/filled-clusters.js';
+import { discardData, succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { type Ended, quorate } from '../../../support/quorate.js';
@@ -14,7 +15,7 @@ import { judge } from '../../../support/required-tools.js';
 
 const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${await freePort()}`;
 
-for (const engine of engines)
+for (const engine of bothEngines)
   judge('etcd', 'etcdctl').test(`restored members restart after the membership has changed: ${engine}`, async (t) => {
     const cluster = await appliedCluster(t, { engine });
     const run = (...words: string[]) => succeed(t, cluster.run(words));

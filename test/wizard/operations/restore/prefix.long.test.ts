@@ -3,8 +3,9 @@ import test from 'ava';
 import { putOperation } from '#cluster';
 import { readWorkspace, withSession } from '../../../../wizard/library/session.js';
 import { planKeyRestore, restoreKeys } from '../../../../wizard/operations/recovery/missing-keys.js';
+import { bothEngines } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
-import { engines, succeed } from '../../../support/filled-clusters.js';
+import { succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster, rootClient } from '../../../support/local-cluster.js';
 import { judge } from '../../../support/required-tools.js';
 
@@ -12,7 +13,7 @@ judge('etcd', 'etcdctl').test(
   "deleted keys are put back from either engine's snapshot, and nothing else changes",
   async (t) => {
     const binary = Buffer.from('/app/\xff\x00', 'latin1');
-    const clusters = await Promise.all(engines.map((engine) => appliedCluster(t, { engine })));
+    const clusters = await Promise.all(bothEngines.map((engine) => appliedCluster(t, { engine })));
     for (const cluster of clusters) {
       await succeed(t, cluster.run(['up', '--detach']));
       const etcdctl = etcdctlAs(cluster, 'root');

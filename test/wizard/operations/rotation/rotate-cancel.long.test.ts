@@ -1,37 +1,38 @@
 import { join } from 'node:path';
 import { CompanyPki } from '../../../support/company-pki.js';
+import { testEngine } from '../../../support/engines.js';
 import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
-import { enginesOr } from '../../../support/size.js';
 import { runningPortal } from '../../portal/portal.js';
+
+const engine = testEngine();
 
 const { serial: test } = judge('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
 const cancel = [...rotateCa, '--cancel', '--yes'];
 
-for (const engine of enginesOr('etcd'))
-  test(`a cancelled CA under the same root is rejected, and revocations stay: ${engine}`, async (t) => {
-    const cluster = await plannedCluster(t, { engine });
-    const pki = new CompanyPki(cluster.at('..'));
-    const [, certificate = '', , ...keyAndRoot] = pki.issue('first');
-    await exits(t, cluster, 0, 'cert', 'ca-import', certificate, ...keyAndRoot);
-    await exits(t, cluster, 0, 'apply');
-    await exits(t, cluster, 0, 'up', '-d');
-    const [before, revoked] = [copyKit(cluster, 'root'), copyKit(cluster, 'app')];
-    await exits(t, cluster, 2, ...rotateCa, ...pki.issue('next'));
-    const during = copyKit(cluster, 'root');
-    await exits(t, cluster, 0, 'cert', 'revoke', 'app', '--yes');
-    await exits(t, cluster, 0, ...cancel);
-    await exits(t, cluster, 0, 'down');
-    await exits(t, cluster, 0, 'up', '-d');
-    t.true(await canWrite(cluster, before));
-    t.deepEqual(await Promise.all([during, revoked].map((kit) => canWrite(cluster, kit))), [false, false]);
-  });
+test(`a cancelled CA under the same root is rejected, and revocations stay: ${engine}`, async (t) => {
+  const cluster = await plannedCluster(t, { engine });
+  const pki = new CompanyPki(cluster.at('..'));
+  const [, certificate = '', , ...keyAndRoot] = pki.issue('first');
+  await exits(t, cluster, 0, 'cert', 'ca-import', certificate, ...keyAndRoot);
+  await exits(t, cluster, 0, 'apply');
+  await exits(t, cluster, 0, 'up', '-d');
+  const [before, revoked] = [copyKit(cluster, 'root'), copyKit(cluster, 'app')];
+  await exits(t, cluster, 2, ...rotateCa, ...pki.issue('next'));
+  const during = copyKit(cluster, 'root');
+  await exits(t, cluster, 0, 'cert', 'revoke', 'app', '--yes');
+  await exits(t, cluster, 0, ...cancel);
+  await exits(t, cluster, 0, 'down');
+  await exits(t, cluster, 0, 'up', '-d');
+  t.true(await canWrite(cluster, before));
+  t.deepEqual(await Promise.all([during, revoked].map((kit) => canWrite(cluster, kit))), [false, false]);
+});
 
 test('an invited user keeps access through a cancellation, and prevents it after renewing', async (t) => {
-  const portal = await runningPortal(t, { engine: 'etcd' });
+  const portal = await runningPortal(t, { engine });
   const { cluster, home } = portal;
   const { link, code } = await portal.invite('ann');
   const kit = join(home, 'ann');

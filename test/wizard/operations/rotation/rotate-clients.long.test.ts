@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { testEngine } from '../../../support/engines.js';
 import {
   canWrite,
   certificateAt,
@@ -16,9 +17,10 @@ import { freePorts } from '../../../support/ports.js';
 import { main, quorate } from '../../../support/quorate.js';
 import { releasedMain } from '../../../support/released.js';
 import { judge } from '../../../support/required-tools.js';
-import { enginesOr } from '../../../support/size.js';
 import { openPane } from '../../../support/tmux.js';
 import { eventually } from '../../../support/wait.js';
+
+const engine = testEngine();
 
 const tools = judge('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
@@ -36,85 +38,83 @@ async function withRelease({ dir }: TestCluster): Promise<Pick<TestCluster, 'run
   return { run: (args) => quorate([...args, '--dir', dir], '', {}, program) };
 }
 
-for (const engine of enginesOr('etcd')) {
-  tools.serial(`old kits work until --finish, and new kits work throughout: ${engine}`, async (t) => {
-    const cluster = await appliedCluster(t, { engine });
-    await exits(t, cluster, 0, 'up', '-d');
-    await exits(t, cluster, 0, 'kubeadm');
-    const copyKubeadm = (): KitCopy => kitIn(copyOut(cluster, 'kubeadm'), 'apiserver-etcd-client');
-    const oldKits = [copyKit(cluster, 'app'), copyKubeadm()];
-    const before = await listNumberOf(cluster);
+tools.serial(`old kits work until --finish, and new kits work throughout: ${engine}`, async (t) => {
+  const cluster = await appliedCluster(t, { engine });
+  await exits(t, cluster, 0, 'up', '-d');
+  await exits(t, cluster, 0, 'kubeadm');
+  const copyKubeadm = (): KitCopy => kitIn(copyOut(cluster, 'kubeadm'), 'apiserver-etcd-client');
+  const oldKits = [copyKit(cluster, 'app'), copyKubeadm()];
+  const before = await listNumberOf(cluster);
 
-    const { stderr } = await exits(t, cluster, 2, ...rotateCa);
-    t.regex(stderr, /^send the new client kits in users\/ to: root, app, kube-apiserver-etcd-client$/m);
-    t.regex(stderr, /restart its API server/);
-    const exported = cluster.at('../exported');
-    await exits(t, cluster, 0, 'cert', 'export', 'app', '--format', 'pem', '--out', exported);
-    const newKits = [copyKit(cluster, 'app'), copyKubeadm(), kitIn(exported, 'app')];
-    for (const kit of [...oldKits, ...newKits]) t.true(await canWrite(cluster, kit), kit.cert);
-    const paused = await listNumberOf(cluster);
+  const { stderr } = await exits(t, cluster, 2, ...rotateCa);
+  t.regex(stderr, /^send the new client kits in users\/ to: root, app, kube-apiserver-etcd-client$/m);
+  t.regex(stderr, /restart its API server/);
+  const exported = cluster.at('../exported');
+  await exits(t, cluster, 0, 'cert', 'export', 'app', '--format', 'pem', '--out', exported);
+  const newKits = [copyKit(cluster, 'app'), copyKubeadm(), kitIn(exported, 'app')];
+  for (const kit of [...oldKits, ...newKits]) t.true(await canWrite(cluster, kit), kit.cert);
+  const paused = await listNumberOf(cluster);
 
-    t.regex((await exits(t, cluster, 0, ...finish)).stderr, /locks out:\n(.*\n)*.*Kubernetes API server/);
-    for (const kit of newKits) t.true(await canWrite(cluster, kit), kit.cert);
-    t.deepEqual(await Promise.all(oldKits.map((kit) => canWrite(cluster, kit))), [false, false]);
-    t.true(before < paused && paused < (await listNumberOf(cluster)), 'the numbers of the lists increase');
-  });
+  t.regex((await exits(t, cluster, 0, ...finish)).stderr, /locks out:\n(.*\n)*.*Kubernetes API server/);
+  for (const kit of newKits) t.true(await canWrite(cluster, kit), kit.cert);
+  t.deepEqual(await Promise.all(oldKits.map((kit) => canWrite(cluster, kit))), [false, false]);
+  t.true(before < paused && paused < (await listNumberOf(cluster)), 'the numbers of the lists increase');
+});
 
-  tools.serial(`the cluster can be operated while both CAs are trusted: ${engine}`, async (t) => {
-    const cluster = await appliedCluster(t, { engine });
-    await exits(t, cluster, 0, 'up', '-d');
-    await exits(t, cluster, 0, 'user', 'add', 'ann', '--role', 'writer');
-    const [oldApp, oldAnn] = [copyKit(cluster, 'app'), copyKit(cluster, 'ann')];
-    await exits(t, cluster, 2, ...rotateCa);
-    await exits(t, cluster, 0, 'user', 'add', 'bob', '--role', 'writer');
-    const [newAnn, bob] = [copyKit(cluster, 'ann'), copyKit(cluster, 'bob')];
+tools.serial(`the cluster can be operated while both CAs are trusted: ${engine}`, async (t) => {
+  const cluster = await appliedCluster(t, { engine });
+  await exits(t, cluster, 0, 'up', '-d');
+  await exits(t, cluster, 0, 'user', 'add', 'ann', '--role', 'writer');
+  const [oldApp, oldAnn] = [copyKit(cluster, 'app'), copyKit(cluster, 'ann')];
+  await exits(t, cluster, 2, ...rotateCa);
+  await exits(t, cluster, 0, 'user', 'add', 'bob', '--role', 'writer');
+  const [newAnn, bob] = [copyKit(cluster, 'ann'), copyKit(cluster, 'bob')];
 
-    await exits(t, cluster, 0, 'cert', 'revoke', certificateAt(oldAnn.cert).serialNumber, 'bob', '--yes');
-    await Promise.all([oldAnn, bob].map((kit) => untilRejected(cluster, kit)));
-    t.true(await canWrite(cluster, newAnn));
-    await exits(t, cluster, 0, 'cert', 'renew', 'bob', '--new-key');
-    await exits(t, cluster, 0, 'cert', 'renew', '--all');
-    await exits(t, cluster, 0, 'upkeep');
-    await exits(t, cluster, 0, 'snapshot', 'save', cluster.at('../backup.db'));
-    await exits(t, cluster, 0, 'down');
-    rmSync(cluster.at('data'), { recursive: true });
-    await exits(t, cluster, 0, 'snapshot', 'restore', cluster.at('../backup.db'), '--yes');
-    await exits(t, cluster, 0, 'up', '-d');
-    const [clientPort = 0, peerPort = 0] = await freePorts(2);
-    await exits(t, cluster, 0, 'member', 'add', 'm2', `127.0.0.1:${clientPort},${peerPort}`);
-    const both = { members: [...cluster.members, { name: 'm2', clientPort, peerPort }] };
-    // A new etcd member serves clients some seconds after it has joined.
-    await eventually('m2 serves', async () => (await canWrite(both, newAnn).catch(() => false)) || undefined);
-    t.true(await canWrite(both, oldApp), 'renewed and added members have certificates of the old CA');
+  await exits(t, cluster, 0, 'cert', 'revoke', certificateAt(oldAnn.cert).serialNumber, 'bob', '--yes');
+  await Promise.all([oldAnn, bob].map((kit) => untilRejected(cluster, kit)));
+  t.true(await canWrite(cluster, newAnn));
+  await exits(t, cluster, 0, 'cert', 'renew', 'bob', '--new-key');
+  await exits(t, cluster, 0, 'cert', 'renew', '--all');
+  await exits(t, cluster, 0, 'upkeep');
+  await exits(t, cluster, 0, 'snapshot', 'save', cluster.at('../backup.db'));
+  await exits(t, cluster, 0, 'down');
+  rmSync(cluster.at('data'), { recursive: true });
+  await exits(t, cluster, 0, 'snapshot', 'restore', cluster.at('../backup.db'), '--yes');
+  await exits(t, cluster, 0, 'up', '-d');
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  await exits(t, cluster, 0, 'member', 'add', 'm2', `127.0.0.1:${clientPort},${peerPort}`);
+  const both = { members: [...cluster.members, { name: 'm2', clientPort, peerPort }] };
+  // A new etcd member serves clients some seconds after it has joined.
+  await eventually('m2 serves', async () => (await canWrite(both, newAnn).catch(() => false)) || undefined);
+  t.true(await canWrite(both, oldApp), 'renewed and added members have certificates of the old CA');
 
-    await exits(t, cluster, 0, 'plan');
-    await exits(t, cluster, 0, 'cert', 'verify', '--live', '--strict');
-    t.notRegex((await exits(t, cluster, 0, 'status', '--json')).stdout, /"reason"/);
-    t.notRegex((await cluster.run(['doctor', '--json'])).stdout, /"severity": "error"/);
-    const listed = await exits(t, cluster, 0, 'cert', 'list', '--subject', 'app');
-    t.true(listed.stdout.includes(certificateAt(oldApp.cert).serialNumber.toLowerCase()));
+  await exits(t, cluster, 0, 'plan');
+  await exits(t, cluster, 0, 'cert', 'verify', '--live', '--strict');
+  t.notRegex((await exits(t, cluster, 0, 'status', '--json')).stdout, /"reason"/);
+  t.notRegex((await cluster.run(['doctor', '--json'])).stdout, /"severity": "error"/);
+  const listed = await exits(t, cluster, 0, 'cert', 'list', '--subject', 'app');
+  t.true(listed.stdout.includes(certificateAt(oldApp.cert).serialNumber.toLowerCase()));
 
-    await exits(t, cluster, 0, ...finish);
-    t.true(await canWrite(both, newAnn));
-    t.false(await canWrite(cluster, bob));
-  });
+  await exits(t, cluster, 0, ...finish);
+  t.true(await canWrite(both, newAnn));
+  t.false(await canWrite(cluster, bob));
+});
 
-  tools.serial(`a rotation that the earlier release began is finished, with its revocations: ${engine}`, async (t) => {
-    const cluster = await plannedCluster(t, { engine });
-    const release = await withRelease(cluster);
-    await exits(t, release, 0, 'apply');
-    await exits(t, release, 0, 'up', '-d');
-    await exits(t, release, 0, 'user', 'add', 'ann', '--role', 'writer');
-    await exits(t, release, 2, ...rotateCa);
-    const [app, ann] = [copyKit(cluster, 'app'), copyKit(cluster, 'ann')];
-    await exits(t, cluster, 0, 'cert', 'revoke', 'ann', '--yes');
-    await untilRejected(cluster, ann);
-    t.regex((await exits(t, cluster, 2, ...rotateCa)).stderr, /the members already use the new CA/);
-    t.is(issuerOf(cluster, 'm1'), 'CN=demo CA 2');
-    await exits(t, cluster, 0, ...finish);
-    t.deepEqual([await canWrite(cluster, app), await canWrite(cluster, ann)], [true, false]);
-  });
-}
+tools.serial(`a rotation that the earlier release began is finished, with its revocations: ${engine}`, async (t) => {
+  const cluster = await plannedCluster(t, { engine });
+  const release = await withRelease(cluster);
+  await exits(t, release, 0, 'apply');
+  await exits(t, release, 0, 'up', '-d');
+  await exits(t, release, 0, 'user', 'add', 'ann', '--role', 'writer');
+  await exits(t, release, 2, ...rotateCa);
+  const [app, ann] = [copyKit(cluster, 'app'), copyKit(cluster, 'ann')];
+  await exits(t, cluster, 0, 'cert', 'revoke', 'ann', '--yes');
+  await untilRejected(cluster, ann);
+  t.regex((await exits(t, cluster, 2, ...rotateCa)).stderr, /the members already use the new CA/);
+  t.is(issuerOf(cluster, 'm1'), 'CN=demo CA 2');
+  await exits(t, cluster, 0, ...finish);
+  t.deepEqual([await canWrite(cluster, app), await canWrite(cluster, ann)], [true, false]);
+});
 
 tools.serial(
   'a member of the earlier release follows a rotation of intermediate CAs, and rejects revoked kits',

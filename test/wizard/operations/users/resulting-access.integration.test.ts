@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withUser } from '../../../../wizard/plan/edit-text.js';
+import { testEngine } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
@@ -68,7 +69,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
 });
 
 judge('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {
-  const cluster = await plannedCluster(t, { engine: 'etcd' });
+  const cluster = await plannedCluster(t, { engine: testEngine() });
   const run = (line: string) => done(t, cluster, ...line.split(' '));
   await run('apply');
   await run('up -d');

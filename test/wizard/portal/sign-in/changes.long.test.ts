@@ -3,11 +3,11 @@ import { userInfo } from 'node:os';
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
 import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
+import { testEngine } from '../../../support/engines.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { startProgram } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
-import { enginesOr } from '../../../support/size.js';
 import { eventually } from '../../../support/wait.js';
 import {
   done,
@@ -24,48 +24,48 @@ import {
 import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 
-for (const engine of enginesOr('etcd')) {
-  const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
+const engine = testEngine();
 
-  serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
-    const { directory, signIn } = await runningProvider(t, false);
-    const portal = await runningPortal(t, { engine, signIn });
-    const { cluster, url } = portal;
-    for (const name of ['ann', 'bob', 'vic']) directory.set(name, { groups: ['ops'] });
-    const [ann, vic] = [await signedIn(t, portal, 'ann'), await signedIn(t, portal, 'vic')];
-    t.is(await statusOf(vic, `${url}/people`), '200');
-    await done(t, cluster, 'cert', 'revoke', 'vic', '--reason', 'key-compromise', '--yes');
-    t.is(await statusOf(vic, `${url}/people`), '403');
-    t.false(await renews(vic));
+const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
 
-    const { auth } = rootClient(t, cluster);
-    cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
-    t.regex(await done(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
-    t.regex(await done(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
-    t.deepEqual(await auth.userGet('ann'), ['writer']);
-    t.regex(
-      (await cluster.run(['access', 'history', '--events'])).stdout,
-      new RegExp(`ann +${userInfo().username} +revoked role root`),
-    );
-    t.true(await renews(ann));
-    await signedIn(t, portal, 'bob');
-    for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
+serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
+  const { directory, signIn } = await runningProvider(t, false);
+  const portal = await runningPortal(t, { engine, signIn });
+  const { cluster, url } = portal;
+  for (const name of ['ann', 'bob', 'vic']) directory.set(name, { groups: ['ops'] });
+  const [ann, vic] = [await signedIn(t, portal, 'ann'), await signedIn(t, portal, 'vic')];
+  t.is(await statusOf(vic, `${url}/people`), '200');
+  await done(t, cluster, 'cert', 'revoke', 'vic', '--reason', 'key-compromise', '--yes');
+  t.is(await statusOf(vic, `${url}/people`), '403');
+  t.false(await renews(vic));
 
-    cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
-    t.regex(await done(t, cluster, 'apply'), /^blocked bob\n.*nobody has signed in as nna;/ms);
-    t.deepEqual(await auth.userGet('bob'), []);
+  const { auth } = rootClient(t, cluster);
+  cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
+  t.regex(await done(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
+  t.regex(await done(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
+  t.deepEqual(await auth.userGet('ann'), ['writer']);
+  t.regex(
+    (await cluster.run(['access', 'history', '--events'])).stdout,
+    new RegExp(`ann +${userInfo().username} +revoked role root`),
+  );
+  t.true(await renews(ann));
+  await signedIn(t, portal, 'bob');
+  for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
 
-    // A portal that runs from a copy of its folder gets no updates.
-    await portal.stop();
-    cpSync(cluster.at('portal'), cluster.at('copy'), { recursive: true });
-    startProgram(t, [process.execPath, main, 'portal', '--folder', cluster.at('copy')]);
-    await eventually('the copy responds', () => shownPin(portal));
-    cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
-    const { code, stderr } = await cluster.run(['apply']);
-    t.regex(stderr, /still uses the previous portal\.signIn/);
-    t.is(code, 0, 'a script continues, and copies the folder');
-  });
-}
+  cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
+  t.regex(await done(t, cluster, 'apply'), /^blocked bob\n.*nobody has signed in as nna;/ms);
+  t.deepEqual(await auth.userGet('bob'), []);
+
+  // A portal that runs from a copy of its folder gets no updates.
+  await portal.stop();
+  cpSync(cluster.at('portal'), cluster.at('copy'), { recursive: true });
+  startProgram(t, [process.execPath, main, 'portal', '--folder', cluster.at('copy')]);
+  await eventually('the copy responds', () => shownPin(portal));
+  cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
+  const { code, stderr } = await cluster.run(['apply']);
+  t.regex(stderr, /still uses the previous portal\.signIn/);
+  t.is(code, 0, 'a script continues, and copies the folder');
+});
 
 judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
   const { directory, signIn } = await runningProvider(t, false);

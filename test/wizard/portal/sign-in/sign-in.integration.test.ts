@@ -8,14 +8,16 @@ import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
 import { Sessions } from '../../../../wizard/portal/sessions.js';
 import { browserPage } from '../../../support/chromium.js';
+import { testEngine } from '../../../support/engines.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { inKit } from '../../../support/shell.js';
-import { enginesOr } from '../../../support/size.js';
 import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 import { consentToRenewals, signInAs, signInAtPortal } from './pages.js';
+
+const engine = testEngine();
 
 /** Makes the key in the browser, and unpacks what it downloads. */
 async function downloadedKit(page: Page, home: string, name: string): Promise<string> {
@@ -28,129 +30,132 @@ async function downloadedKit(page: Page, home: string, name: string): Promise<st
   return join(home, dirname(Object.keys(files).find((path) => path.endsWith(`/${name}.env`)) ?? ''));
 }
 
-async function withProvider(t: ExecutionContext, engine: 'included' | 'etcd') {
-  const provider = await runningProvider(t, engine === 'included');
+async function withProvider(t: ExecutionContext, hasSecret: boolean) {
+  const provider = await runningProvider(t, hasSecret);
   return { ...provider, portal: await runningPortal(t, { engine, signIn: provider.signIn }) };
 }
 
-const portals = { included: shared((t) => withProvider(t, 'included')), etcd: shared((t) => withProvider(t, 'etcd')) };
+/** By the type of the portal's OAuth client. */
+const portals = { confidential: shared((t) => withProvider(t, true)), public: shared((t) => withProvider(t, false)) };
 
-for (const engine of enginesOr('etcd')) {
-  const programs = ['chromium', 'openssl', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])];
+const programs = ['chromium', 'openssl', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])];
 
-  judge(...programs).serial(
-    `${engine}: an employee signs in with a browser, and loses access with the group`,
-    async (t) => {
-      const { portal, directory } = await portals[engine](t);
-      const { cluster, home } = portal;
-      directory.set('17', { name: 'ann', groups: ['dev', 'staff'] });
-      const page = await browserPage(t);
-      await signInAtPortal(page, portal, '17');
-      await page.waitForSelector('text=You get access as ann');
-      t.is(await page.textContent('[data-access]'), 'read and write keys that begin with /app/');
-      const kit = await downloadedKit(page, home, 'ann');
-      t.is((await inKit(kit, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
-
-      // The user is not in the plan, and stays.
-      const pruned = await cluster.run(['access', 'apply', '--prune']);
-      t.is(pruned.code, 0, pruned.stderr);
-      t.is((await cluster.run(['plan'])).code, 0);
-      const { users } = JSON.parse((await cluster.run(['user', 'list', '--json'])).stdout);
-      t.like(users.at(-1), { name: 'ann', roles: ['writer'], key: 'sign-in' });
-
-      // At once, with a refresh token that is good once.
-      for (const renewed of await Promise.all([quorate(['user', 'renew', kit]), quorate(['user', 'renew', kit])]))
-        t.is(renewed.code, 0, renewed.stderr);
-      t.is((await inKit(kit, 'ann', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
-      directory.set('17', { name: 'ann', groups: ['staff'] });
-      const refused = await runHere(['user', 'renew', kit]);
-      t.is(refused.code, 1);
-      t.regex(refused.stderr, /your account no longer has access/);
-      t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
-      await signInAtPortal(page, portal, '17');
-      t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
-      const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
-      t.regex(removed.stderr, /removed ann from the store.*\nann can sign in again/);
-    },
-  );
-
-  judge(...programs).serial(`${engine}: quorate join signs in, and a disabled account loses access`, async (t) => {
-    const { portal, directory, toggle } = await portals[engine](t);
-    directory.set('ben', { groups: ['dev'] });
+judge(...programs).serial(
+  `${engine}: an employee signs in with a browser, and loses access with the group`,
+  async (t) => {
+    const { portal, directory } = await portals.public(t);
+    const { cluster, home } = portal;
+    directory.set('17', { name: 'ann', groups: ['dev', 'staff'] });
     const page = await browserPage(t);
-    await page.goto(portal.url);
-    const [, address = ''] = /'(.*)'/.exec((await page.textContent('code')) ?? '') ?? [];
-    const kit = join(portal.home, 'ben');
-    const joining = spawn(process.execPath, [main, 'join', address, '--out', kit], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    const ended = once(joining, 'close');
-    for await (const line of createInterface(joining.stderr)) {
-      const [, where, code] = /account at (\S+), with the code (\S+)/.exec(line) ?? [];
-      if (where === undefined || code === undefined) continue;
-      await page.goto(where);
-      // A client with a secret uses the portal's page, and a public one the provider's device flow.
-      if (engine === 'included') {
-        await page.fill('#code', code);
-        await page.click('text=Continue');
-        await page.click('text="Sign in"');
-        await signInAs(page, 'ben');
-        await consentToRenewals(page);
-      } else {
-        await page.fill('[name=user_code]', code);
-        await page.click('button[type=submit]');
-        await page.click('button[type=submit]');
-        await signInAs(page, 'ben');
-      }
-    }
-    t.deepEqual(await ended, [0, null]);
-    t.is((await inKit(kit, 'ben', 'etcdctl put /app/hello world')).stdout, 'OK\n');
+    await signInAtPortal(page, portal, '17');
+    await page.waitForSelector('text=You get access as ann');
+    t.is(await page.textContent('[data-access]'), 'read and write keys that begin with /app/');
+    const kit = await downloadedKit(page, home, 'ann');
+    t.is((await inKit(kit, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
 
-    // Nobody loses anything because the provider is down.
-    await toggle();
-    const unanswered = await runHere(['user', 'renew', kit]);
-    t.regex(unanswered.stderr, /the sign-in provider is unavailable/);
-    t.is((await inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
-    await toggle();
-    directory.delete('ben');
+    // The user is not in the plan, and stays.
+    const pruned = await cluster.run(['access', 'apply', '--prune']);
+    t.is(pruned.code, 0, pruned.stderr);
+    t.is((await cluster.run(['plan'])).code, 0);
+    const { users } = JSON.parse((await cluster.run(['user', 'list', '--json'])).stdout);
+    t.like(users.at(-1), { name: 'ann', roles: ['writer'], key: 'sign-in' });
+
+    // At once, with a refresh token that is good once.
+    for (const renewed of await Promise.all([quorate(['user', 'renew', kit]), quorate(['user', 'renew', kit])]))
+      t.is(renewed.code, 0, renewed.stderr);
+    t.is((await inKit(kit, 'ann', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
+    directory.set('17', { name: 'ann', groups: ['staff'] });
     const refused = await runHere(['user', 'renew', kit]);
     t.is(refused.code, 1);
-    t.is(portal.events.findLast(({ event }) => event === 'refused')?.reason, 'ben was disabled or signed out');
-    t.regex((await inKit(kit, 'ben', 'etcdctl get /app/hello')).stderr, /permission denied/);
-  });
+    t.regex(refused.stderr, /your account no longer has access/);
+    t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
+    await signInAtPortal(page, portal, '17');
+    t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
+    const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
+    t.regex(removed.stderr, /removed ann from the store.*\nann can sign in again/);
+  },
+);
 
+for (const client of ['public', 'confidential'] as const)
   judge(...programs).serial(
-    `${engine}: nobody signs in under another name, or with the answer to another sign-in`,
+    `${engine}: quorate join signs in with a ${client} client, and a disabled account loses access`,
     async (t) => {
-      const { portal, directory, signIn } = await portals[engine](t);
+      const { portal, directory, toggle } = await portals[client](t);
+      directory.set('ben', { groups: ['dev'] });
       const page = await browserPage(t);
-      const listUsers = async () => JSON.parse((await portal.cluster.run(['user', 'list', '--json'])).stdout).users;
-      const before = await listUsers();
-      const names = {
-        '<b onclick=alert(1)>ann</b>': /not a valid user name/,
-        root: /root is the administrator/,
-        rооt: /mixes letters|looks like/,
-        m1: /the name of a member/,
-        app: /app is a user already/,
-      };
-      for (const [name, reason] of Object.entries(names)) {
-        directory.set('mallory', { name, groups: ['ops'] });
-        await signInAtPortal(page, portal, 'mallory');
-        t.regex((await page.textContent('[role=alert]')) ?? '', /administrator/);
-        t.regex(portal.events.at(-1)?.reason ?? '', reason);
-      }
       await page.goto(portal.url);
-      await page.click('text="Sign in"');
-      await page.goto(`${portal.url}/sign-in/callback?code=stolen&state=wrong&iss=${signIn.settings.issuer}`);
-      t.regex((await page.textContent('[role=alert]')) ?? '', /you are not signed in/);
-      t.regex(portal.events.at(-1)?.reason ?? '', /state/);
-      t.deepEqual(await listUsers(), before);
+      const [, address = ''] = /'(.*)'/.exec((await page.textContent('code')) ?? '') ?? [];
+      const kit = join(portal.home, 'ben');
+      const joining = spawn(process.execPath, [main, 'join', address, '--out', kit], {
+        stdio: ['ignore', 'ignore', 'pipe'],
+      });
+      const ended = once(joining, 'close');
+      for await (const line of createInterface(joining.stderr)) {
+        const [, where, code] = /account at (\S+), with the code (\S+)/.exec(line) ?? [];
+        if (where === undefined || code === undefined) continue;
+        await page.goto(where);
+        // A client with a secret uses the portal's page, and a public one the provider's device flow.
+        if (client === 'confidential') {
+          await page.fill('#code', code);
+          await page.click('text=Continue');
+          await page.click('text="Sign in"');
+          await signInAs(page, 'ben');
+          await consentToRenewals(page);
+        } else {
+          await page.fill('[name=user_code]', code);
+          await page.click('button[type=submit]');
+          await page.click('button[type=submit]');
+          await signInAs(page, 'ben');
+        }
+      }
+      t.deepEqual(await ended, [0, null]);
+      t.is((await inKit(kit, 'ben', 'etcdctl put /app/hello world')).stdout, 'OK\n');
+
+      // Nobody loses anything because the provider is down.
+      await toggle();
+      const unanswered = await runHere(['user', 'renew', kit]);
+      t.regex(unanswered.stderr, /the sign-in provider is unavailable/);
+      t.is((await inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
+      await toggle();
+      directory.delete('ben');
+      const refused = await runHere(['user', 'renew', kit]);
+      t.is(refused.code, 1);
+      t.is(portal.events.findLast(({ event }) => event === 'refused')?.reason, 'ben was disabled or signed out');
+      t.regex((await inKit(kit, 'ben', 'etcdctl get /app/hello')).stderr, /permission denied/);
     },
   );
-}
 
-judge('chromium', 'openssl', 'etcdctl').serial('without a refresh token, renewal asks to sign in again', async (t) => {
-  const { portal, directory } = await portals.included(t);
+judge(...programs).serial(
+  `${engine}: nobody signs in under another name, or with the answer to another sign-in`,
+  async (t) => {
+    const { portal, directory, signIn } = await portals.public(t);
+    const page = await browserPage(t);
+    const listUsers = async () => JSON.parse((await portal.cluster.run(['user', 'list', '--json'])).stdout).users;
+    const before = await listUsers();
+    const names = {
+      '<b onclick=alert(1)>ann</b>': /not a valid user name/,
+      root: /root is the administrator/,
+      rооt: /mixes letters|looks like/,
+      m1: /the name of a member/,
+      app: /app is a user already/,
+    };
+    for (const [name, reason] of Object.entries(names)) {
+      directory.set('mallory', { name, groups: ['ops'] });
+      await signInAtPortal(page, portal, 'mallory');
+      t.regex((await page.textContent('[role=alert]')) ?? '', /administrator/);
+      t.regex(portal.events.at(-1)?.reason ?? '', reason);
+    }
+    await page.goto(portal.url);
+    await page.click('text="Sign in"');
+    await page.goto(`${portal.url}/sign-in/callback?code=stolen&state=wrong&iss=${signIn.settings.issuer}`);
+    t.regex((await page.textContent('[role=alert]')) ?? '', /you are not signed in/);
+    t.regex(portal.events.at(-1)?.reason ?? '', /state/);
+    t.deepEqual(await listUsers(), before);
+  },
+);
+
+judge(...programs).serial('without a refresh token, renewal asks to sign in again', async (t) => {
+  const { portal, directory } = await portals.confidential(t);
   directory.set('eve', { groups: ['dev'], once: true });
   const page = await browserPage(t);
   await signInAtPortal(page, portal, 'eve');
