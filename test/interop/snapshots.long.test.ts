@@ -106,7 +106,7 @@ etcd.serial(
     t.is(refused.code, 1);
     t.regex(
       refused.stderr,
-      /cannot restore into .*m1: it is not empty.*\nhint: add --yes to replace the data; or stop the members and move their data away: quorate down --dir .*; mv /,
+      /cannot restore into .*m1: it is not empty\nhint: add --yes to replace the data; or stop the members and move their data away: quorate down --dir .*; mv /,
     );
     await fill(ours, 'later, and not in the snapshot');
     await replaceBy(t, ours, file('ours.db'));
@@ -175,7 +175,7 @@ etcd.serial('a damaged snapshot is named by status, with exit code 1', async (t)
   await truncate(path, 9000);
   const { code, stderr } = await runHere(['snapshot', 'status', path]);
   t.is(code, 1);
-  t.regex(stderr, /damaged\.db is not a valid snapshot: it has 9000 bytes instead of \d+.*\nhint: copy the file again/);
+  t.regex(stderr, /damaged\.db is not a valid snapshot: it has 9000 bytes instead of \d+\nhint: copy the file again/);
 });
 
 etcd.serial('Ctrl-C leaves no part of a snapshot behind', async (t) => {
@@ -204,6 +204,6 @@ withMountNamespace('etcd').serial(
     const { stdout, stderr } = await execute('unshare', args);
     t.is(stdout, 'save: 1\nrestore: 1\n', stderr);
     t.regex(stderr, /error: .*x\.db can't be written: no space left on the device\nhint: free some/);
-    t.regex(stderr, /error: no space left for .*data.*\nhint: free disk space there/);
+    t.regex(stderr, /error: no space left for .*data\nhint: free disk space there/);
   },
 );

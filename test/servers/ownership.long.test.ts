@@ -161,7 +161,7 @@ async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, ho
 
   await host.run(`systemctl stop ${unit}; mv /var/lib/${unit} /root/data`);
   writeState(admin.dir, 'hosts', '{');
-  t.regex(await refused(t, admin, 'deploy', '--yes'), /state\.json is damaged in "hosts".*\nhint: /);
+  t.regex(await refused(t, admin, 'deploy', '--yes'), /state\.json is damaged in "hosts"\nhint: /);
   // As in a folder of an earlier release whose run/ was deleted.
   writeState(admin.dir, 'hosts', undefined);
   writeState(admin.dir, 'lineage', { ...readState(admin.dir, 'lineage'), members: [] });

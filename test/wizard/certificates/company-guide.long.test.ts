@@ -25,7 +25,7 @@ serial('running etcd members move to a CA that forbids the default name of peers
   t.regex((await rotate(1, ...next)).stderr, /set pki\.peerDomain to corp\.example/);
   cluster.writePlan((text) => `${text}pki: { peerDomain: corp.example }\n`);
   await rotate(2, ...next);
-  t.regex((await rotate(1, '--finish')).stderr, /pending settings.*\nhint: quorate up/);
+  t.regex((await rotate(1, '--finish')).stderr, /pending settings\nhint: quorate up/);
   await exits(t, cluster, 0, 'up', '-d');
   await rotate(0, '--finish');
   t.true(await canWrite(cluster, copyKit(cluster, 'app')));

@@ -255,9 +255,9 @@ judges.serial('adopt says how to renew expired certificates', async (t) => {
   await run(adopt);
   const expire = 'x509 -req -in node1.csr -CA ca.crt -CAkey ca.key -days -1 -extfile node1.ext -out server.crt';
   await execute('openssl', expire.split(' '), { cwd: pki });
-  t.regex((await run('adopt')).stderr, /has expired.*\nhint: quorate cert renew --yes/);
+  t.regex((await run('adopt')).stderr, /has expired\nhint: quorate cert renew --yes/);
   await rename(dir, `${dir}.old`);
-  t.regex((await run(adopt)).stderr, /has expired.*\nhint: .*kubeadm certs renew/);
+  t.regex((await run(adopt)).stderr, /has expired\nhint: .*kubeadm certs renew/);
 });
 
 for (const [tool, names, caOptions, runtime] of [

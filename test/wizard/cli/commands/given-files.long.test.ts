@@ -51,10 +51,7 @@ test('a plan that is a pipe is refused, and one saved by Notepad or PowerShell i
   writeFileSync(cluster.at('quorate.yaml'), Buffer.from(plan.replace('/app/', '/müller/'), 'latin1'));
   const { code, stderr } = await cluster.run(['plan', '--offline']);
   t.is(code, 1);
-  t.regex(
-    stderr,
-    /quorate\.yaml is not UTF-8: the byte 0xfc is ü in Windows-1252 and Latin-1, line 6.*\nhint: save it/,
-  );
+  t.regex(stderr, /quorate\.yaml is not UTF-8: the byte 0xfc is ü in Windows-1252 and Latin-1, line 6\nhint: save it/);
   copyFileSync(cluster.at('quorate.yaml'), cluster.at('latin1.yaml'));
   const answers = await quorate([
     'init',
@@ -82,7 +79,7 @@ test('a passphrase must be UTF-8, and its byte order mark and line ending are ig
   const apply = (input: Buffer) => quorate(['apply', '--dir', cluster.dir, '--ca-passphrase-fd', '0'], input);
   t.regex(
     (await apply(Buffer.from(secret, 'latin1'))).stderr,
-    /the passphrase is not valid UTF-8.*\nhint: save the file/,
+    /the passphrase is not valid UTF-8\nhint: save the file/,
   );
   t.regex((await apply(Buffer.from(`\ufeff${secret}`, 'utf16le'))).stderr, /the passphrase is encoded in UTF-16/);
   t.is((await apply(Buffer.from(`\ufeff${secret}\r\n`))).code, 0);

@@ -17,8 +17,7 @@ openssl.test('with an offline root, apply writes a CSR, and continues once the c
   const root = make('root', { extensions: authority, key: ec });
   const dir = path('quorate');
   const run = (...args: string[]) => runHere([...args, '--dir', dir], 0, words);
-  const waits =
-    /error: the CA in .* is waiting for its certificate.*\nhint: let the root CA sign .*\/pki\/ca\.csr as a/;
+  const waits = /error: the CA in .* is waiting for its certificate\nhint: let the root CA sign .*\/pki\/ca\.csr as a/;
   const answers = `${plan}pki: { authority: offline-root }\n`;
   const init = await quorate(['init', '--answers', '-', '--yes', '--dir', dir], answers, words);
   t.is(init.code, 1);

@@ -44,7 +44,10 @@ test('with a passphrase in the environment the key is encrypted under it, and it
   t.is((await runHere(['plan', '--dir', dir])).code, 2);
   const refused = await runHere(['apply', '--dir', dir]);
   t.is(refused.code, 1);
-  t.regex(refused.stderr, /ca\.key is encrypted, and there is no passphrase.*\nhint: .*--ca-passphrase-fd N/);
+  t.regex(
+    refused.stderr,
+    /ca\.key is encrypted, and there is no passphrase; nothing was changed\nhint: .*--ca-passphrase-fd N/,
+  );
   const wrong = await runHere(['apply', '--dir', dir], 0, variable('another horse'));
   t.is(wrong.code, 1);
   t.regex(wrong.stderr, /incorrect passphrase for/);

@@ -34,7 +34,7 @@ judged('apply makes the key on the token, signs with it, and writes its PIN nowh
   const apply = ['apply'];
   const unopened = await run(apply);
   t.is(unopened.code, 1);
-  t.regex(unopened.stderr, /there is no PIN for the token my token.*\nhint: .*--ca-passphrase-fd N/);
+  t.regex(unopened.stderr, /there is no PIN for the token my token; nothing was changed\nhint: .*--ca-passphrase-fd N/);
   t.regex((await run(apply, 'pin 0000')).stderr, /incorrect PIN for the token my token/);
   const done = await run(apply, token.pin);
   t.is(done.code, 0, done.stderr);

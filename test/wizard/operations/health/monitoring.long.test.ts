@@ -53,7 +53,7 @@ for (const name of ['prometheus.yml', 'rules.yml', 'dashboard.json', 'ca.crt'])
     writeFileSync(join(folder, name), 'of another program\n');
     const { code, stderr } = await cluster.run(['monitoring', folder]);
     t.is(code, 1);
-    t.regex(stderr, new RegExp(`other files with the names ${name}.*\nhint: .*quorate monitoring ${folder}/demo`));
+    t.regex(stderr, new RegExp(`other files with the names ${name}\nhint: .*quorate monitoring ${folder}/demo`));
     t.deepEqual(readdirSync(folder), [name]);
     t.is(readFileSync(join(folder, name), 'utf8'), 'of another program\n');
   });

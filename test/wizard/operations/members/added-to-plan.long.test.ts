@@ -51,5 +51,5 @@ withEtcd.test('an old plan or a renamed member changes nothing, and the hint say
   cluster.writePlan(() => withoutMember);
   const { code, stderr } = await cluster.run(['apply', '--yes']);
   t.is(code, 0);
-  t.regex(stderr, /the cluster has the member m2, which the plan lacks.*\nhint: put its entry back/);
+  t.regex(stderr, /the cluster has the member m2, which the plan lacks\nhint: put its entry back/);
 });

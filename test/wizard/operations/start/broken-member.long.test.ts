@@ -54,14 +54,14 @@ const alone = (engine: EngineName) => async (t: ExecutionContext) => {
   t.is((await cluster.run(['down'])).code, 0);
   const early = await cluster.run(['up', '-d', '--new-cluster']);
   t.is(early.code, 2);
-  t.regex(early.stderr, /^error: --new-cluster is for members without data, and there is data in .*\/data.*\nhint: /);
+  t.regex(early.stderr, /^error: --new-cluster is for members without data, and there is data in .*\/data\nhint: /);
   rmSync(cluster.at('data'), { recursive: true });
   forgetMembers(cluster);
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 1);
   t.regex(
     up.stderr,
-    /^error: the data of the only member of demo is missing.*\nhint: quorate snapshot restore FILE .*; quorate up --new-cluster /,
+    /^error: the data of the only member of demo is missing\nhint: quorate snapshot restore FILE .*; quorate up --new-cluster /,
   );
   t.is((await cluster.run(['up', '-d', '--new-cluster'])).code, 0);
 };

@@ -95,7 +95,7 @@ judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and
   const saved = readFileSync(file, 'utf8');
   t.notRegex(Buffer.from(JSON.parse(saved).account, 'base64').toString(), /refreshToken/);
   writeFileSync(file, saved.slice(0, 40));
-  t.regex(await fails(t, cluster, 'portal'), /accounts\/\w+\.json is damaged.*\nhint: delete it/);
+  t.regex(await fails(t, cluster, 'portal'), /accounts\/\w+\.json is damaged\nhint: delete it/);
   writeFileSync(file, saved);
   await portal.restart();
   for (const kit of [tia, ann, tia]) t.true(await renews(kit), kit.name);
