@@ -10,7 +10,7 @@ import { requireRemovablePod } from '../../../wizard/plan/kubernetes-checks.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 import { podFaults, volumeWarnings } from '../../../wizard/runtime/statefulset/findings.js';
-import { bothEngines } from '../../support/engines.js';
+import { testEngine } from '../../support/engines.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
 
@@ -26,33 +26,34 @@ members: [${members}]
   return { dir, run: (...words: string[]) => runHere([...words, '--dir', dir]) };
 }
 
-for (const engine of bothEngines)
-  test(`the Secret has each pod's files but no CA key, and follows renewals and revocations: ${engine}`, async (t) => {
-    const { dir, run } = await planned(t, `name: demo, engine: ${engine}`);
-    const path = join(dir, 'kubernetes/secret.yaml');
-    const secret = async (): Promise<Record<string, string>> => parse(await readFile(path, 'utf8')).data;
-    const filed = (name: string) => readFile(join(dir, name), 'base64');
-    t.regex((await run('apply')).stderr, /kubectl apply -f \S+\/kubernetes\n/);
-    t.is(statSync(path).mode & 0o777, 0o600);
-    const first = await secret();
-    t.false(Object.values(first).includes(await filed('pki/ca.key')));
-    const served = new X509Certificate(Buffer.from(first['demo-1.server.crt'] ?? '', 'base64'));
-    for (const name of ['demo-1.demo.store.svc', 'demo-1.demo.store.svc.cluster.local', 'demo.store.svc'])
-      t.is(served.checkHost(name), name);
-    t.is(served.checkHost('demo-0.demo.store.svc'), undefined);
+const engine = testEngine();
 
-    t.regex((await run('cert', 'renew', '--all')).stderr, /kubectl apply -f /);
-    const renewed = await secret();
-    t.not(renewed['demo-1.server.crt'], first['demo-1.server.crt']);
-    t.is(renewed['demo-1.server.crt'], await filed('members/demo-1/etc/quorate/server.crt'));
-    await run('cert', 'issue', 'client', 'job');
-    t.regex((await run('cert', 'revoke', 'job', '--yes')).stderr, /kubectl apply -f /);
-    t.not((await secret())['ca.crl.der'], renewed['ca.crl.der']);
-    t.is((await secret())['ca.crl.der'], await filed('pki/ca.crl.der'));
-    t.is((await run('plan', '--offline')).code, 0);
-    const checked = await run('doctor', join(dir, 'kubernetes/statefulset.yaml'));
-    t.not(checked.code, 1, checked.stdout);
-  });
+test(`the Secret has each pod's files but no CA key, and follows renewals and revocations: ${engine}`, async (t) => {
+  const { dir, run } = await planned(t, `name: demo, engine: ${engine}`);
+  const path = join(dir, 'kubernetes/secret.yaml');
+  const secret = async (): Promise<Record<string, string>> => parse(await readFile(path, 'utf8')).data;
+  const filed = (name: string) => readFile(join(dir, name), 'base64');
+  t.regex((await run('apply')).stderr, /kubectl apply -f \S+\/kubernetes\n/);
+  t.is(statSync(path).mode & 0o777, 0o600);
+  const first = await secret();
+  t.false(Object.values(first).includes(await filed('pki/ca.key')));
+  const served = new X509Certificate(Buffer.from(first['demo-1.server.crt'] ?? '', 'base64'));
+  for (const name of ['demo-1.demo.store.svc', 'demo-1.demo.store.svc.cluster.local', 'demo.store.svc'])
+    t.is(served.checkHost(name), name);
+  t.is(served.checkHost('demo-0.demo.store.svc'), undefined);
+
+  t.regex((await run('cert', 'renew', '--all')).stderr, /kubectl apply -f /);
+  const renewed = await secret();
+  t.not(renewed['demo-1.server.crt'], first['demo-1.server.crt']);
+  t.is(renewed['demo-1.server.crt'], await filed('members/demo-1/etc/quorate/server.crt'));
+  await run('cert', 'issue', 'client', 'job');
+  t.regex((await run('cert', 'revoke', 'job', '--yes')).stderr, /kubectl apply -f /);
+  t.not((await secret())['ca.crl.der'], renewed['ca.crl.der']);
+  t.is((await secret())['ca.crl.der'], await filed('pki/ca.crl.der'));
+  t.is((await run('plan', '--offline')).code, 0);
+  const checked = await run('doctor', join(dir, 'kubernetes/statefulset.yaml'));
+  t.not(checked.code, 1, checked.stdout);
+});
 
 for (const [cluster, members, expected] of [
   ['name: demo', '{ name: m1, host: m1 }', /use \{ name: demo-0, host: demo-0\.demo\.store\.svc \}/],
