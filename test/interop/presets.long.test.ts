@@ -119,6 +119,9 @@ for (const program of ['patroni', 'patroni-4']) {
       const edit = (settings: string): string => settings.replace('hosts: [', '$&"127.0.0.1:2379", ');
       const { run, folder, curl } = await startPatroni(t, { kind, program, grant: '', edit });
       await run(`snapshot save ${folder}/backup.db`);
+      await run('down');
+      // After a failed request, Patroni asks for the member list again.
+      await shell(`${curl}/config -X PATCH -d '{"ttl": 32}'`);
       await run(`snapshot restore ${folder}/backup.db --yes`);
       await prints(`${curl}/config -X PATCH -d '{"ttl": 31}'`, /^200$/);
       t.regex(await run('kv get --as root /service/db/config'), /"ttl":31/);

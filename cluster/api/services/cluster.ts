@@ -28,9 +28,11 @@ const handOverMs = 2000;
 /**
  * Patroni before 3.3.9, 4.0.8 and 4.1.1 lists the members before it signs in. etcd runs such a request as the user in
  * its own server certificate. Here, the caller is no user, and gets only this list.
+ *
+ * A token is ignored: after an outage, those releases send their expired one, and sign in again only once they have
+ * the list.
  */
-const isGatewayDiscovery = (context: CallContext): boolean =>
-  context.viaGateway && context.token === undefined && context.certificate !== undefined;
+const isGatewayDiscovery = (context: CallContext): boolean => context.viaGateway && context.certificate !== undefined;
 
 /** Implements etcdserverpb.Cluster. */
 export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterMethods> {

@@ -258,7 +258,9 @@ test('before it signs in, a gateway client with a certificate gets the member li
     (await postSecurely(agent, `${secure.url}/v3/${path}`, body, headers))[1];
 
   t.regex(await send('cluster/member/list'), /"clientURLs"/);
-  t.regex(await send('cluster/member/list', {}, { authorization: 'made-up' }), /invalid auth token/);
+  const expired = { authorization: 'made-up' };
+  t.regex(await send('cluster/member/list', {}, expired), /"clientURLs"/);
+  t.regex(await send('kv/range', { key: b('k') }, expired), /invalid auth token/);
   for (const path of ['kv/range', 'kv/put']) t.regex(await send(path, { key: b('k') }), /user name is empty/);
   for (const path of ['cluster/member/remove', 'auth/user/list']) t.regex(await send(path), /user name is empty/);
   await t.throwsAsync(secure.client({ endpoints: [secure.url], tls }).memberList(), { code: 'user-empty' });
