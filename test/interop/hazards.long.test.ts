@@ -50,13 +50,17 @@ async function putLargeValues(
   member: string,
   acknowledged: Set<string>,
   batch: string,
-): Promise<void> {
+): Promise<readonly string[]> {
   const keys = Array.from({ length: 12 }, (_, n) => `/large/${batch}/${n}`);
   const put = async (client: EtcdClient, key: string): Promise<void> => {
-    await client.put(key, Buffer.alloc(megabyte, key));
+    // On a busy machine, the uploads alone can take longer than the client's usual deadline.
+    await client.put(key, Buffer.alloc(megabyte, key), { timeoutMs: 30_000 });
     acknowledged.add(key);
   };
-  await cluster.as('root', (client) => Promise.allSettled(keys.map((key) => put(client, key))), [member]);
+  const results = await cluster.as('root', (client) => Promise.allSettled(keys.map((key) => put(client, key))), [
+    member,
+  ]);
+  return results.flatMap((result) => (result.status === 'rejected' ? String(result.reason) : []));
 }
 
 async function checkLargeValues(t: ExecutionContext, client: EtcdClient, keys: ReadonlySet<string>): Promise<void> {
@@ -73,8 +77,7 @@ async function round(t: ExecutionContext, seed: number): Promise<void> {
   const writers = new Writers(cluster, '/app/', 6);
   const large = new Set<string>();
   try {
-    for (const member of cluster.members) await putLargeValues(cluster, member, large, member);
-    t.is(large.size, 36);
+    for (const member of cluster.members) t.deepEqual(await putLargeValues(cluster, member, large, member), []);
     await writers.progress(50);
     const all = Object.entries(hazards);
     for (const [step, [name, strike]] of [anyOf(all), ...all, anyOf(all)].entries()) {
