@@ -49,6 +49,18 @@ export const commandOf = ({ line }: Pick<Row, 'line'>): ParsedCommand | undefine
     .filter((entry): entry is ParsedCommand => entry.kind !== 'passed' && `${line} `.startsWith(`${entry.name} `))
     .sort((a, b) => b.name.length - a.name.length)[0];
 
+/** Runs the command once. If it needs the passphrase, that takes two attempts. */
+async function runAfterMistyping(fixture: Fixture, { line, code }: Row): Promise<readonly string[]> {
+  fixture.encryptCa();
+  const mistyped = await runAndCompare(fixture, line, 'a mistyped passphrase');
+  if (mistyped.code === 0) return [];
+  return [
+    ...unchanged(mistyped),
+    ...expect(/passphrase/.test(mistyped.stderr), mistyped.stderr),
+    ...succeeded(await fixture.run(line), code),
+  ];
+}
+
 const columns: Readonly<Record<string, Column>> = {
   async 'a stopped cluster'(fixture, { line, code = 0, savesFirst }) {
     await fixture.reset('stopped');
@@ -68,16 +80,10 @@ const columns: Readonly<Record<string, Column>> = {
     return unchanged(await runAndCompare(fixture, `${row.line} --dry-run`));
   },
 
-  async 'a wrong CA passphrase'(fixture, { line }) {
+  async 'a wrong CA passphrase, the right one, and a second run'(fixture, row) {
+    const { line, code, second } = row;
     await fixture.reset('running');
-    await fixture.run('cert passphrase');
-    const result = await runAndCompare(fixture, line, 'a mistyped passphrase');
-    return result.code === 0 ? [] : [...unchanged(result), ...expect(/passphrase/.test(result.stderr), result.stderr)];
-  },
-
-  async 'a second run'(fixture, { line, code, second }) {
-    await fixture.reset('running');
-    const first = succeeded(await fixture.run(line), code);
+    const first = await runAfterMistyping(fixture, row);
     if (first.length > 0) return first;
     const result = await runAndCompare(fixture, line);
     if (second === 'refused') return refused(result);

@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createPrivateKey } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ExecutionContext } from 'ava';
@@ -35,6 +36,7 @@ export interface Fixture {
   /** Returns to the beginning of the row. */
   reset(state: 'running' | 'stopped'): Promise<void>;
   editPlan(edit: (text: string) => string): void;
+  encryptCa(): void;
   observe(): Promise<Observation>;
 }
 
@@ -62,6 +64,14 @@ async function useInvitation(dir: string, { link, code }: { link: string; code: 
   const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
   const device = { ...deviceOf(newKey()), device: 'laptop' };
   await portal.enrolment.join(basename(new URL(link).pathname), { code }, device).finally(() => portal.close());
+}
+
+/** With OpenSSL's default number of iterations. Those of `cert passphrase` would add a second to every command. */
+export function encryptCaKeys(dir: string): void {
+  for (const path of ['pki', 'pki-next', 'pki-old'].map((folder) => join(dir, folder, 'ca.key')).filter(existsSync)) {
+    const key = createPrivateKey({ key: readFileSync(path), passphrase });
+    writeFileSync(path, key.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase }));
+  }
 }
 
 export const environmentFor = (line: string, secret = passphrase): NodeJS.ProcessEnv =>
@@ -115,6 +125,7 @@ export async function localFixture(t: ExecutionContext): Promise<Fixture> {
     run,
     observe,
     editPlan: cluster.writePlan,
+    encryptCa: () => encryptCaKeys(cluster.dir),
     async begin(given) {
       await restore(first);
       ofRow = given.length === 0 ? first : await save(['up --detach', ...given]);

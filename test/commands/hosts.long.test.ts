@@ -8,7 +8,7 @@ import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { fingerprintsIn } from '../support/refusals.js';
 import { findProblemsOfRow } from './columns.js';
-import { environmentFor, type Fixture } from './fixture.js';
+import { encryptCaKeys, environmentFor, type Fixture } from './fixture.js';
 import { hostRows } from './rows.js';
 
 /** One member of etcd on a booted host. */
@@ -36,6 +36,7 @@ async function hostFixture(t: ExecutionContext): Promise<Fixture> {
         environmentFor(line, secret),
       ),
     editPlan: (edit) => writeFileSync(plan, edit(readFileSync(plan, 'utf8'))),
+    encryptCa: () => encryptCaKeys(dir),
     observe: async () => ({
       plan: readFileSync(plan, 'utf8'),
       files: new Map(fingerprintsIn(dir)),
