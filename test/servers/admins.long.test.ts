@@ -41,6 +41,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
 
     await bob.done('pull', '--identity', bob.keyFile);
     await bob.done('user', 'remove', 'eve', '--yes');
+    await ann.quorate('deploy', '--replace-ca', '--dry-run');
     const status = await ann.done('status');
     t.regex(status, /outdated copy.*\n(warning: .*\n)*hint: quorate pull/);
     t.notRegex(status, /access apply|apply --live/);

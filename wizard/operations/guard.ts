@@ -69,12 +69,12 @@ async function fromCurrentDir(
       return hosts === 'none' ? run() : checked.run(true, run);
     });
   if (plan.admins === undefined || hosts === 'none') return guarded();
-  const { withSharedDir, supersedeHostDirCopies } = await import('./sharing/share.js');
-  if (options.replaceCa) await supersedeHostDirCopies(dir);
+  const { withSharedDir } = await import('./sharing/share.js');
   const sharing = {
     command: effects.name,
     isDeployment: hosts === 'deploy',
     isReadOnly: effects.dryRun === true,
+    supersedes: options.replaceCa,
     readPlan: options.readPlan,
   };
   return withSharedDir(session, plan, sharing, guarded);

@@ -36,6 +36,8 @@ export interface SharingOptions {
   /** Whether the command reaches the hosts although none was deployed yet. */
   readonly isDeployment: boolean;
   readonly isReadOnly: boolean;
+  /** Whether DIR's next copy replaces those on the hosts, even if they are newer. */
+  readonly supersedes: boolean;
   /** The plan after the command; undefined if it is invalid. */
   readonly readPlan: () => Promise<Plan | undefined>;
 }
@@ -156,15 +158,16 @@ async function storesAfterFailure(error: unknown, dir: string, before: string | 
 export async function withSharedDir<Result>(
   session: Session,
   plan: Plan,
-  { command: commandName, isDeployment, isReadOnly, readPlan }: SharingOptions,
+  { command: commandName, isDeployment, isReadOnly, supersedes, readPlan }: SharingOptions,
   run: () => Promise<Result>,
 ): Promise<Result> {
   const { dir, signal, report } = session;
   const hosts = await hostsOf(session, plan, isDeployment);
   const change = async (): Promise<Result> => {
-    if (hosts !== undefined) await refuseStale(dir, hosts);
+    if (hosts !== undefined && !supersedes) await refuseStale(dir, hosts);
     const store = async (): Promise<void> => {
       if (isReadOnly || signal.aborted) return;
+      if (supersedes) await supersedeHostDirCopies(dir);
       const next = await readPlan();
       const keys = next?.admins?.map(({ key }) => key);
       if (next !== undefined && keys !== undefined)
