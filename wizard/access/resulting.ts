@@ -27,9 +27,9 @@ export interface UserAccess {
 export const rolePermissions = (store: UsersAndRoles, role: string): readonly string[] =>
   formatPermissions(effectiveRolePermissions(store, role));
 
-/** A user without roles may be suspended, so the role that they lost last counts. */
+/** A user without roles may be suspended, so the roles that they lost last count. */
 function findLastEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
-  const lost = facts.log.users.get(name)?.lastLost;
+  const lost = facts.log.users.get(name)?.lastTemporary;
   const suspended = lost !== undefined && isAfterRemoval(facts.removals.get(name), lost.from) ? [lost] : [];
   const dates = (grants.length > 0 ? grants : suspended).map(({ until }) => until);
   const until = dates.includes(undefined) ? undefined : dates.sort().at(-1);

@@ -25,6 +25,8 @@ export interface LoggedUser {
   readonly ended: ReadonlyMap<string, string>;
   /** The grant that ended last among those. */
   readonly lastLost?: RoleGrant;
+  /** Of the grants that ended together with that one, the one with the latest end date. */
+  readonly lastTemporary?: RoleGrant;
   /** When certificates with this name were last revoked. */
   readonly revokedAt?: string;
 }
@@ -59,6 +61,7 @@ interface Draft {
   readonly open: RoleGrant[];
   readonly ended: Map<string, string>;
   lastLost?: RoleGrant;
+  lastTemporary?: RoleGrant;
   revokedAt?: string;
 }
 
@@ -86,6 +89,7 @@ function summarize(history: AccessHistory): AccessLog {
   const grants = grantsFromHistory(history);
   noteGrants(users, grants);
   noteLastLosses(users, grants);
+  noteLastTemporary(users, grants);
   return { users, roles, removedRoles };
 }
 
@@ -115,6 +119,21 @@ function noteLastLosses(users: ReadonlyMap<string, Draft>, grants: readonly Role
     const { user: name, role, to = '' } = grant;
     const user = users.get(name);
     if (user?.ended.has(role) && to > (user.lastLost?.to ?? '')) user.lastLost = grant;
+  }
+}
+
+/** One command logs its revocations at slightly different times, and in no particular order. */
+const togetherMs = 10_000;
+
+/** Needs the result of `noteLastLosses`. */
+function noteLastTemporary(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
+  const lastGrants = new Map(grants.map((grant) => [`${grant.user}\0${grant.role}`, grant]));
+  for (const grant of lastGrants.values()) {
+    const { to, until = '' } = grant;
+    const user = users.get(grant.user);
+    if (to === undefined || user?.lastLost?.to === undefined) continue;
+    const isTogether = Date.parse(user.lastLost.to) - Date.parse(to) < togetherMs;
+    if (isTogether && until > (user.lastTemporary?.until ?? '')) user.lastTemporary = grant;
   }
 }
 

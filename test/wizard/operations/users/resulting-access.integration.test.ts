@@ -34,8 +34,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
   t.regex(await run('user grant con writer'), warning);
   await run('user revoke con writer');
   t.notRegex(await run('user grant con writer --until never'), warning);
-  await run('user revoke con writer');
-  await run('user revoke con con-writer2');
+  await run('user revoke con writer con-writer2');
   const pane = openPane(t, `${process.execPath} ${main} user grant con writer --dir ${cluster.dir}`);
   await pane.shows(/until 2099-03-31\. End this role then too\?/);
   pane.press('Enter');
