@@ -71,6 +71,7 @@ export {
   readBytes,
   readText,
   readTextIfPresent,
+  readWholeFile,
   textSizeMax,
 } from './files/read-files.js';
 export { removeStaleTempFiles } from './files/temporary-files.js';

@@ -22,8 +22,15 @@ export async function readText(path: string, { bytesMax = textSizeMax }: SizeLim
 }
 
 /** Like `readText`, for what `readBytes` has returned. */
-export function textOfFile(bytes: Buffer, path: string, bytesMax: number): string {
-  if (bytes.length <= bytesMax) return decodeText(bytes, path);
+export const textOfFile = (bytes: Buffer, path: string, bytesMax: number): string =>
+  decodeText(requireWhole(bytes, path, bytesMax), path);
+
+/** @throws PkiError `file-failed` for more than `bytesMax` */
+export const readWholeFile = async (path: string, bytesMax: number): Promise<Buffer> =>
+  requireWhole(await readBytes(path, bytesMax), path, bytesMax);
+
+function requireWhole(bytes: Buffer, path: string, bytesMax: number): Buffer {
+  if (bytes.length <= bytesMax) return bytes;
   const hint = 'check that this is the right file';
   const what = `${path} is too large: at most ${bytesMax} bytes are read`;
   throw new PkiError('file-failed', what, { path, bytesMax, hint });
@@ -32,10 +39,23 @@ export function textOfFile(bytes: Buffer, path: string, bytesMax: number): strin
 /** Paths that the shell uses for `<(command)`: pipes that end with their command. */
 const shellPipes = /^\/dev\/(?:stdin|fd\/\d+)$|^\/proc\/self\/fd\/\d+$/;
 
-/** Named pipes are rejected: reading one blocks until there is a writer, and cannot be interrupted. */
-function pipeRefused(path: string): PkiError {
-  const hint = 'use a file, or <(COMMAND) for the output of a command';
-  return new PkiError('file-failed', `cannot read ${path}: it is a named pipe`, { path, hint });
+/** By path, the inode of the pipe that was last read there. */
+const consumedPipes = new Map<string, number>();
+
+/**
+ * Named pipes are rejected: reading one blocks until there is a writer, and cannot be interrupted. A pipe that was read
+ * before would seem to be empty.
+ */
+function claimPipe(path: string, inode: number): void {
+  if (!shellPipes.test(path)) {
+    const hint = 'use a file, or <(COMMAND) for the output of a command';
+    throw new PkiError('file-failed', `cannot read ${path}: it is a named pipe`, { path, hint });
+  }
+  if (consumedPipes.get(path) === inode) {
+    const hint = 'save its content in a file, and use that';
+    throw new PkiError('file-failed', `cannot read ${path} a second time: it is a pipe`, { path, hint });
+  }
+  consumedPipes.set(path, inode);
 }
 
 /**
@@ -46,7 +66,7 @@ function pipeRefused(path: string): PkiError {
 export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
   withFileErrors('read', path, async () => {
     const found = statSync(path);
-    if (found.isFIFO() && !shellPipes.test(path)) throw pipeRefused(path);
+    if (found.isFIFO()) claimPipe(path, found.ino);
     if (found.isFile() && found.size > 0) return readSized(path, found.size, bytesMax);
     const file = await open(path, 'r');
     try {

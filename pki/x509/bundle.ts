@@ -3,7 +3,7 @@
 import type { KeyObject } from 'node:crypto';
 import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
-import { readBytes } from '../files/read-files.js';
+import { readBytes, readWholeFile } from '../files/read-files.js';
 import {
   type Certificate,
   findParsedCertificate,
@@ -115,7 +115,7 @@ export async function readBundle(paths: BundlePaths): Promise<Bundle> {
 }
 
 const readKey = async (path: string): Promise<KeyObject> =>
-  keyFromPem((await readBytes(path, bundleSizeMax)).toString('utf8'), path);
+  keyFromPem((await readWholeFile(path, bundleSizeMax)).toString('utf8'), path);
 
 /** The certificates that clients must trust: those that no other trusted certificate has signed. */
 export const trustAnchorsOf = ({ trusted }: Pick<Bundle, 'trusted'>): readonly Certificate[] =>

@@ -74,8 +74,9 @@ const extensionRequest = '1.2.840.113549.1.9.14';
  */
 export function parseCertificateRequest(bytes: Buffer, where: string): CertificateRequest {
   if (bytes.length > maxCsrBytes) {
-    const what = `${where} has ${bytes.length} bytes; a certificate request has at most ${maxCsrBytes}`;
-    throw new PkiError('request-unreadable', what, { where, bytes: bytes.length, hint: 'ask for fewer names' });
+    const what = `${where} is too large: a certificate request has at most ${maxCsrBytes} bytes`;
+    const hint = 'check that this is the right file, or ask for fewer names';
+    throw new PkiError('request-unreadable', what, { where, bytes: bytes.length, hint });
   }
   const labels = ['CERTIFICATE REQUEST', 'NEW CERTIFICATE REQUEST'] as const;
   const encoded = decodeToDer(bytes, { code: 'request-unreadable', what: 'certificate request', labels, where });

@@ -305,4 +305,10 @@ test(
 test(unreadable, 'without its borders', (pem) => pem.replace(/-----.*-----\n/g, ''), /contains no/, /put -----BEGIN/);
 test(unreadable, 'with damaged base64', (pem) => pem.replace('\nM', '\n!'), /not base64: it is damaged/, /PEM files/);
 test(unreadable, 'of words', () => 'Dear administrator, …', /contains no certificate request/, /PEM files/);
-test(unreadable, 'that is too large', (pem) => ' '.repeat(70_000) + pem, /70\d+ bytes.*at most 65536/, /fewer names/);
+test(
+  unreadable,
+  'that is too large',
+  (pem) => ' '.repeat(70_000) + pem,
+  /too large.*at most 65536 bytes/,
+  /fewer names/,
+);

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { truncateSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import type { PkiError } from '#pki';
-import { decodeText, readText } from '#pki';
+import { decodeText, readBytes, readText } from '#pki';
 import { temporaryFolder } from '../support/folders.js';
 
 const words = 'prefix: /müller/\n名前\n';
@@ -44,4 +44,15 @@ test('binary and endless files are refused immediately by all functions that rea
   for (const path of [huge, '/dev/zero'])
     await t.throwsAsync(readText(path), { message: `${path} is too large: at most 16777216 bytes are read` });
   t.is(await readText('/dev/null'), '');
+});
+
+test("a shell's pipe is not taken for empty when it is read again", async (t) => {
+  const pipe = join(temporaryFolder(t), 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  const descriptor = openSync(pipe, 'r+');
+  t.teardown(() => closeSync(descriptor));
+  writeFileSync(descriptor, 'first second');
+  const path = `/dev/fd/${descriptor}`;
+  t.is(String(await readBytes(path, 4)), 'first');
+  await t.throwsAsync(readBytes(path, 4), { message: /a second time: it is a pipe/ });
 });

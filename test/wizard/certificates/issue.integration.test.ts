@@ -170,7 +170,7 @@ test('--csr rejects a missing, invalid or endless file', async (t) => {
   const { dir, issue } = await setting(t);
   writeFileSync(join(dir, '..', 'words'), 'Dear administrator');
   for (const [file, said] of [
-    ['/dev/zero', /\/dev\/zero has 65537 bytes; a certificate request has at most 65536/],
+    ['/dev/zero', /\/dev\/zero is too large: a certificate request has at most 65536/],
     ['/nonexistent.csr', /cannot read \/nonexistent\.csr: there is no such file/],
     [join(dir, '..', 'words'), /words contains no certificate request\nhint: PEM files begin with/],
     [dir, /it is a folder/],

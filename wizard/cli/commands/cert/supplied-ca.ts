@@ -8,8 +8,8 @@ import {
   openPkcs12,
   parseCertificates,
   passphraseProblems,
-  readBytes,
   readCertificates,
+  readWholeFile,
 } from '#pki';
 import type { ConfirmWarnings, SuppliedCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -50,7 +50,7 @@ type Decrypt = (password?: string) => Promise<SuppliedCa>;
 
 /** Reads each file once, because it may be a pipe. */
 async function readFiles(path: string, key: string | undefined): Promise<Decrypt> {
-  const bytes = await readBytes(path, maxFileBytes);
+  const bytes = await readWholeFile(path, maxFileBytes);
   if (isPkcs12(bytes)) {
     if (key !== undefined && resolve(key) !== path)
       throw usageError(`${path} is a PKCS#12 file, which contains the key`, 'omit the key file');
@@ -60,7 +60,7 @@ async function readFiles(path: string, key: string | undefined): Promise<Decrypt
   if (key === undefined)
     throw usageError(`the key of ${path} is missing`, 'name its key file too, or use a PKCS#12 file');
   const where = isTokenUri(key) ? key : resolve(key);
-  const text = isTokenUri(key) ? key : (await readBytes(where, maxFileBytes)).toString('utf8');
+  const text = isTokenUri(key) ? key : (await readWholeFile(where, maxFileBytes)).toString('utf8');
   return async (password) => ({ certificates, key: await openAuthorityKey(text, where, password) });
 }
 
