@@ -11,7 +11,7 @@ import { userNameRule } from '../plan/rules.js';
 import { expiryRule, noEndDate, parseDuration, parseExpiry, resolveEndDate } from '../plan/until.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
-import { mayBeFutureDate } from './spreadsheet-dates.js';
+import { mayBeFutureDate, normalizeDate } from './spreadsheet-dates.js';
 
 const maxBytes = 1024 * 1024;
 const maxInvitees = 1_000;
@@ -189,17 +189,18 @@ function spellingMistake(name: string, spellings: ReadonlyMap<string, string>): 
   return other === name ? undefined : `${name} differs from the user ${other} only in case or similar letters`;
 }
 
-/** Takes what `--until` takes, and dates that begin with the year, as spreadsheets write them. */
+/** Takes what `--until` takes, and the unambiguous dates of spreadsheets. */
 function endDateIn(cell: string | undefined, now: Date): string | undefined {
   if (cell === undefined || cell === noEndDate) return undefined;
   if (parseDuration(cell) > 0) return resolveEndDate('until', cell, now);
-  return cell.replace(/^(\d{4})[-/](\d\d)[-/](\d\d)( 00:00(:00)?)?$/, '$1-$2-$3');
+  return normalizeDate(cell);
 }
 
 function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {
   if (earlier.has(name)) return `${name} is listed twice`;
   const finding = userNameRule(name);
-  if (finding !== undefined || until === undefined) return finding?.what;
+  if (finding !== undefined) return [finding.what, finding.hint ?? []].flat().join('; ');
+  if (until === undefined) return undefined;
   // 01/02/2030 is ambiguous, so other formats are not guessed.
   if (expiryRule(until) !== undefined) return `${expiryRule(until)?.what}; format the column as YYYY-MM-DD`;
   return parseExpiry(until) <= now.getTime() ? `${until} is in the past` : undefined;

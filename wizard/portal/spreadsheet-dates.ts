@@ -1,4 +1,4 @@
-// Recognises dates in the formats of spreadsheets. It only detects them: an end date is never guessed.
+// Recognises dates in the formats of spreadsheets. An ambiguous end date is never guessed.
 
 import { dayMs } from '#pki';
 
@@ -43,4 +43,13 @@ export function mayBeFutureDate(cell: string, heading: string, now: Date): boole
   return possibleDays(cell).some(
     ([year, month, day]) => year < 2100 && month <= 12 && day <= 31 && isFuture(Date.UTC(year, month - 1, day)),
   );
+}
+
+/** Rewrites a date that begins with the year, or has the English name of its month, as YYYY-MM-DD. Keeps any other text. */
+export function normalizeDate(cell: string): string {
+  const text = cell.toLowerCase().replace(/^([a-z]+) (\d\d?),? /, '$2 $1 ');
+  const [, day = '', name = '', year] = /^(\d\d?)[ -]([a-z]{3,})[ -](\d{4})$/.exec(text) ?? [];
+  const month = months.findIndex((each) => each.startsWith(name)) + 1;
+  if (year !== undefined && month > 0) return `${year}-${String(month).padStart(2, '0')}-${day.padStart(2, '0')}`;
+  return cell.replace(/^(\d{4})[-/](\d\d)[-/](\d\d)( 00:00(:00)?)?$/, '$1-$2-$3');
 }

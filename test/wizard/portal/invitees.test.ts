@@ -37,6 +37,12 @@ const files = {
       plain.replace('until', name),
     ]),
   ),
+  ...Object.fromEntries(
+    ['2030/01/31', '2030-01-31 00:00:00', '31 Jan 2030', '31-JAN-2030', '"January 31, 2030"'].map((date) => [
+      `the date ${date}`,
+      plain.replace('2030-01-31', date),
+    ]),
+  ),
   'other columns, in another order':
     'Name,Until,"Notes; more",Role,User\nJ. M.,2030-01-31,"two\nlines","a,b",jürgen\nAnn Lee,,,,ann\n',
 };
@@ -100,7 +106,7 @@ test('a user who is named like a heading does not hide the rows above', async (t
 
 test('all mistakes in a file are reported with their lines', async (t) => {
   const message =
-    /line 2: .*not a valid user name\n.*line 4: ann is listed twice\n.*line 5: .*YYYY-MM-DD\n.*line 6: .*past/;
+    /line 2: .*not a valid user name; .*letters.*\n.*line 4: ann is listed twice\n.*line 5: .*YYYY-MM-DD\n.*line 6: .*past/;
   await t.throwsAsync(read(t, 'name,until\n=cmd()\nann\nann\nbob,1/2/2030\ncy,2029-01-01\n'), { message });
   await t.throwsAsync(read(t, 'name,role\nann,a\nbob,Writer\n'), {
     message: /line 3: the plan has no role "Writer".*writer/,
@@ -116,4 +122,9 @@ test('all mistakes in a file are reported with their lines', async (t) => {
 test('exported CSV escapes formulas, and quotes separators', (t) => {
   const rows = ['=1+1', '@SUM(A1)', '-2', 'a;=1', 'a,"b"\nc'].map((reason) => ({ reason }));
   t.is(toCsv(rows, ['reason']), `reason\r\n'=1+1\r\n'@SUM(A1)\r\n'-2\r\n"a;=1"\r\n"a,""b""\nc"\r\n`);
+});
+
+test('a date that is ambiguous or does not exist is refused', async (t) => {
+  for (const date of ['03/06/2030', '3 Jun 30', '31 Jun 2030', '3 Ju 2030', 'Jun 2030'])
+    await t.throwsAsync(read(t, `ann,a,${date}\n`), { message: /format the column as YYYY-MM-DD/ }, date);
 });
