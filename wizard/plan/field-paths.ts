@@ -138,6 +138,10 @@ export function findField(typed: string): Pick<Field, 'path' | 'schema'> {
   if (typed.length > maxPathLength || steps.some((step) => step === '' || prototypeNames.includes(step)))
     throw usageError(`${quoteValue(typed)} is not a valid path`, 'examples: pki.certDays, members[0].clientPort');
   const field = follow(expandName(typed) ?? steps);
+  const entry = entrySchema(field.schema);
+  // Without brackets, a last step that is unknown is more likely a mistyped field than the name of an entry.
+  if (entry !== undefined && field.unknown.length === 1 && typed.endsWith(']'))
+    return { path: [...field.path, ...field.unknown], schema: entry };
   if (field.unknown.length > 0) throw usageError(`the plan has no field ${quoteValue(typed)}`, unknownPathHint(field));
   return field;
 }

@@ -15,6 +15,7 @@ const results: readonly (readonly [typed: string, path: string, value: unknown])
   ['members[*].addresses=[a, b]', 'members.2.addresses', ['a', 'b']],
   ['members.m2.addresses[0]=a', 'members.1.addresses', ['a']],
   ['members[0]=null', 'members.0.name', 'm2'],
+  ['members[m1]=null', 'members.0.name', 'm2'],
   ['portal.url=null', 'portal', undefined],
   ['access.users[1]={ name: ann, roles: [root] }', 'access.users.1', { name: 'ann', roles: ['root'] }],
   ['cluster.pod.labels.example.com/a\\.b=true', 'cluster.pod.labels', { 'example.com/a.b': 'true' }],
