@@ -25,6 +25,7 @@ import {
   hashFindings,
   measureStatuses,
   membershipFindings,
+  separateClusterFindings,
   statusFailureFinding,
   statusFindings,
   uncontactedMemberFindings,
@@ -90,7 +91,7 @@ export async function examineLive(
     });
     return { seen, found: [...found, ...(await Promise.all([members, access])).flat()] };
   });
-  const isSplit = found.some(({ code }) => code === 'members-diverged');
+  const isSplit = separateClusterFindings(seen).length > 0;
   const hashes = isSplit
     ? [doctorSkippedFinding('the cluster', 'comparison of the data', 'the members are in different clusters')]
     : await hashFindings(client, seen, around.signal);

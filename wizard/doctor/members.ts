@@ -114,6 +114,7 @@ export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFin
       ? [doctorWarningFinding('slow-answers', endpoint, `the status request took ${Math.round(tookMs)} ms`)]
       : []),
   ]),
+  ...seen.flatMap(unknownAlarmFindings),
   ...versionFindings(seen),
 ];
 
@@ -128,7 +129,6 @@ export const endpointFindings = (seen: readonly MemberStatusResponse[]): DoctorF
   ...availabilityFindings(
     seen.map((each) => ({ where: each.endpoint, lacksLeader: each.status.leader === 0n, alarms: alarmKinds([each]) })),
   ),
-  ...seen.flatMap(unknownAlarmFindings),
   ...separateClusterFindings(seen),
 ];
 
