@@ -114,7 +114,7 @@ const catalogue = {
     },
     planView: 'compared',
     examples: {
-      'quorate doctor': 'exit code 1 for errors, 2 for warnings only',
+      'quorate doctor': 'exit code 1 for errors, 2 for warnings that are not advisory',
       'quorate doctor --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert root.crt --key root.key':
         'a cluster without a plan; one endpoint is enough',
       'quorate doctor /etc/kubernetes/manifests/etcd.yaml': 'a static-pod manifest',

@@ -8,7 +8,7 @@ import { importCaHistory } from '../../certificates/ca-history.js';
 import { requireSameCa } from '../../dir/adopted-ca.js';
 import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../dir/adoption.js';
 import { protectFromGit } from '../../dir/gitignore.js';
-import { planFile, runFolder } from '../../dir/layout.js';
+import { kitFiles, kitsFolder, planFile, runFolder } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
 import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { toDoctorReport } from '../../doctor/skipped.js';
@@ -29,9 +29,10 @@ import { withTemporaryClient } from '../../operations/adopt/temporary-client.js'
 import { applyPlanFiles } from '../../operations/plan-files.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
+import { usersOf } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { pluralize } from '../../util/format.js';
+import { formatNames, pluralize } from '../../util/format.js';
 import { openWorkspace, reopenWorkspace } from '../../workspace.js';
 import { type Options, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -198,7 +199,15 @@ async function importAndApply(
   const caFile = given.caKey ?? given.cacert;
   if (caFile !== undefined) for (const line of await importCaHistory(context, plan, caFile)) terminal.say(line);
   if (ca === undefined) return;
-  await applyPlanFiles(await reopenWorkspace(context));
+  const steps = await applyPlanFiles(await reopenWorkspace(context));
+  const written = new Set(steps.map(({ artifact }) => artifact.path));
+  const withKits = usersOf(plan)
+    .map(({ name }) => name)
+    .filter((name) => written.has(kitFiles(name).certificate));
+  if (withKits.length > 0)
+    terminal.say(
+      `issued a key and a certificate for ${formatNames(withKits)}, in ${terminal.path(join(dir, kitsFolder))}`,
+    );
   await tryImportedRevocations(openWorkspace(context, plan));
 }
 

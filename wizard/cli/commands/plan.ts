@@ -143,11 +143,14 @@ function sayIfClusterMatches(terminal: Terminal, { planned }: FileComparison): v
 const noDifference = (): string =>
   `no difference from the running cluster was found; ${command('plan --live')} also compares hosts, passwords and admins`;
 
-function summarize(terminal: Terminal, dir: string, { steps, kept, revocations, changes }: FileComparison): void {
+function summarize(terminal: Terminal, dir: string, comparison: FileComparison): void {
+  const { steps, kept, revocations, drift, changes } = comparison;
   const count = steps.length + revocations.length;
-  if (count > 0)
-    terminal.say(`${pluralize(count, 'change')}, ${kept} up to date; ${command('apply')} makes the changes`);
-  else terminal.say(`no file in ${dir} needs a change`);
+  const counts = `${pluralize(count, 'change')}, ${kept} up to date`;
   const pending = changes.filter((change) => isAutomatic(change) && change.kind !== 'files');
+  if (count === 0) terminal.say(`no file in ${dir} needs a change`);
+  else terminal.say(pending.length > 0 ? counts : `${counts}; ${command('apply')} makes the changes`);
   if (pending.length > 0) terminal.say(describeNotInEffect(pending));
+  // Only --live lists changed passwords.
+  else if (isDrifted(drift) && changes.length === 0) terminal.say(`${applyLine(terminal)} makes the changes`);
 }

@@ -37,9 +37,6 @@ export function showDrift(terminal: Terminal, drift: AccessDrift | undefined): v
   }
   if (!isDrifted(drift)) return;
   showChanges(terminal, drift.changes);
-  if (drift.authIsOn)
-    terminal.say(
-      `users and roles ${where}: ${formatChangeCounts(drift.changes)}; ${command('access apply')} applies them`,
-    );
+  if (drift.authIsOn) terminal.say(`users and roles ${where}: ${formatChangeCounts(drift.changes)}`);
   else terminal.say(`auth is disabled ${where}: ${command('bootstrap')} enables it`);
 }
