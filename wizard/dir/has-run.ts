@@ -6,7 +6,7 @@ import { StateSection } from './state.js';
 
 const section = new StateSection('hasRun', z.boolean());
 
-export const hasRun = async (dir: string): Promise<boolean> => (await section.read(dir)) === true;
+export const isRunRecorded = async (dir: string): Promise<boolean> => (await section.read(dir)) === true;
 
 /** Call it when the store has got its users. */
 export async function recordRun(plan: Plan, dir: string): Promise<void> {

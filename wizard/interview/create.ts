@@ -15,7 +15,8 @@ import { withLock } from '../dir/lock.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { beginWork } from '../errors/work.js';
-import { applyWholePlan } from '../operations/apply/scoped/files.js';
+import { runPhases } from '../operations/apply/phases.js';
+import { wholePlanPhases } from '../operations/apply/scoped/files.js';
 import { findRefusedInputs } from '../operations/edits/inputs.js';
 import { throwRefusals } from '../operations/edits/refusals.js';
 import type { Plan } from '../plan/plan.js';
@@ -70,10 +71,8 @@ export async function writeFolder(
       await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
       beginWork();
     } else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
-    await applyWholePlan(openWorkspace(context, found ?? fitted), {
-      passwords,
-      reviewRevocations: revocationPrompt(context, { yes: !asks }),
-    });
+    const reviewRevocations = revocationPrompt(context, { yes: !asks });
+    await runPhases(openWorkspace(context, found ?? fitted), wholePlanPhases({ passwords, reviewRevocations }));
     return found ?? fitted;
   });
   terminal.done(isNew ? `created ${dir}` : `${dir} is up to date`);

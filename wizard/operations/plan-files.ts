@@ -1,4 +1,4 @@
-// The first phase of an apply: makes DIR match the plan.
+// The file phase of an apply: makes DIR match the plan.
 
 import { join } from 'node:path';
 import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
@@ -37,8 +37,6 @@ export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'k
   /** Whether those users are deleted from the store too. */
   readonly deletesUsers?: boolean;
 }
-
-// What a change to the plan's portal means for existing kits.
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
 async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {

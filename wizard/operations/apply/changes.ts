@@ -24,7 +24,7 @@ import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-s
 import { type AccessChangeList, listAccessChanges } from './access.js';
 import { manualMembers } from './member-phase/manual.js';
 import type { ListOptions } from './member-phase/phase.js';
-import { memberPhaseOf } from './member-phase/phases.js';
+import { memberPhaseOf } from './member-phase/select.js';
 
 export interface PlannedApply extends AccessChangeList {
   readonly live: LiveMembers;

@@ -1,4 +1,4 @@
-// The last phase of an apply: what the plan configures outside the cluster.
+// The phase of an apply for its surroundings: what the plan configures outside the cluster.
 
 import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.js';
 import { command } from '../../errors/hints.js';

@@ -1,4 +1,4 @@
-// The fourth phase of an apply: the portal.
+// The portal phase of an apply.
 
 import { join } from 'node:path';
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';

@@ -1,9 +1,9 @@
 // The steps before and after an installer, for hints.
 
-import { hasRun } from '../../dir/has-run.js';
 import { command } from '../../errors/hints.js';
 import { type Member, plannedEtcdVersion } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
+import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers } from '../member-state/live.js';
 
 /** The etcd that a new host's installer has to contain; undefined if the plan decides that. */
@@ -16,11 +16,11 @@ export async function etcdVersionForNewHost(workspace: Workspace): Promise<strin
 }
 
 export async function stepAfterInstallers(
-  { dir, engine, runtime }: Workspace,
+  workspace: Workspace,
   [first, ...others]: readonly Member[],
 ): Promise<string | undefined> {
   if (first?.joins === true && others.length === 0)
     return `if ${first.name} is still a learner, then promote it: ${command('member add', first.name, first.host)}`;
-  const isNew = !(await hasRun(dir)) && (await runtime.driver.manager(dir)) !== 'ssh';
-  return isNew && !engine.readsInitialAccess ? `when all run: ${command('bootstrap')}` : undefined;
+  const needsBootstrap = !workspace.engine.readsInitialAccess && !(await hasRun(workspace));
+  return needsBootstrap ? `when all run: ${command('bootstrap')}` : undefined;
 }

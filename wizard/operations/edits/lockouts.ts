@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import { adoptedMembers } from '../../dir/adoption.js';
-import { hasRun } from '../../dir/has-run.js';
 import { memberFiles, memberFolder } from '../../dir/layout.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
@@ -12,6 +11,7 @@ import { clientUrl } from '../../plan/plan.js';
 import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
+import { hasRun } from '../member-state/has-run.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
 import type { Change } from './change.js';
@@ -63,17 +63,16 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
 }
 
 export async function findLockouts(workspace: Workspace, live: LiveMembers): Promise<readonly Change[]> {
-  const { plan, dir, runtime } = workspace;
-  const hasStarted = live.serving.length > 0 || (await runtime.driver.startedMembers(dir)).length > 0;
+  const { plan, runtime } = workspace;
+  const hasStarted = live.serving.length > 0 || (await hasRun(workspace));
   if (!hasStarted || !runtime.layout.hasMemberFiles) return [];
   return (await mapConcurrent(plan.members, (member) => findLockout(workspace, member, live))).flat();
 }
 
 /** For the commands that apply a part of the plan: refuses and warns as `apply` does. @throws WizardError `plan-refused` */
 export async function reviewEdits(workspace: Workspace): Promise<void> {
-  const { dir, report, runtime } = workspace;
   throwRefusals(await findRefusedEdits(workspace));
-  if ((await runtime.driver.startedMembers(dir)).length === 0 && !(await hasRun(dir))) return;
+  if (!(await hasRun(workspace))) return;
   const lockouts = await findLockouts(workspace, await observeLiveMembers(workspace));
-  for (const { warning = '' } of lockouts) report.warnOnce(warning);
+  for (const { warning = '' } of lockouts) workspace.report.warnOnce(warning);
 }

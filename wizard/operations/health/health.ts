@@ -53,7 +53,7 @@ export interface Health {
   readonly inventory: readonly InventoryEntry[];
   readonly services: ServiceStatus;
   readonly manager: Manager;
-  /** Whether a files-only cluster is known to have run. */
+  /** Whether the cluster is known to have run. */
   readonly hasRun?: boolean;
   /** Whether adopted members still run with their own units and files. */
   readonly awaitsTakeover?: boolean;

@@ -11,7 +11,6 @@ import { servesKubernetes, withRootClient, withSharedRoot } from '../../client/c
 import { responseTimeoutMs } from '../../client/health.js';
 import { outdatedControlPlaneHosts } from '../../dir/control-plane.js';
 import { signingKeyFingerprint } from '../../dir/dir-copy.js';
-import { hasRun } from '../../dir/has-run.js';
 import { kitsFolder, pkiFolder } from '../../dir/layout.js';
 import { readRotationStage, rotationReplacesKeys } from '../../dir/rotation-stage.js';
 import { silentReporter } from '../../dir/session.js';
@@ -29,6 +28,7 @@ import { openWorkspace } from '../../workspace.js';
 import { listChanges } from '../apply/changes.js';
 import { findOpenConnections } from '../credentials/connections.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
+import { hasRun } from '../member-state/has-run.js';
 import { type ObservedMembers, observeLiveMembers, reachablePlan } from '../member-state/live.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { collectClusterStatus } from './collect.js';
@@ -80,7 +80,7 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     inventory,
     services,
     manager,
-    hasRun: await hasRun(dir),
+    hasRun: await hasRun(workspace),
     awaitsTakeover:
       runtime.driver.control === 'ssh'
         ? (await runtime.driver.foreignMembers(dir)).length > 0

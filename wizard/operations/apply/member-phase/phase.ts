@@ -1,4 +1,4 @@
-// The interface of an apply's second phase, which depends on how Quorate controls the members.
+// The interface of an apply's member phase, which depends on how Quorate controls the members.
 
 import type { LiveAccess } from '../../../access/drift.js';
 import type { ApplyStep } from '../../../artifacts/apply.js';

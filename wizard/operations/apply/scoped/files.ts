@@ -6,11 +6,9 @@ import { readLiveAccess } from '../../../access/drift.js';
 import { updatePasswords } from '../../../access/passwords.js';
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { describeWithdrawnAccess } from '../../../access/withdrawn.js';
-import type { ApplyStep } from '../../../artifacts/apply.js';
 import { formatChangeCount } from '../../../artifacts/apply.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { withRootClient } from '../../../client/client.js';
-import { hasRun } from '../../../dir/has-run.js';
 import type { Session } from '../../../dir/session.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -23,10 +21,11 @@ import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
 import { reviewEdits } from '../../edits/lockouts.js';
 import { findMissingMembers, throwRefusals } from '../../edits/refusals.js';
+import { hasRun } from '../../member-state/has-run.js';
 import { type LiveMembers, observeLiveMembers, reachablePlan } from '../../member-state/live.js';
 import type { FileOptions } from '../../plan-files.js';
-import { applyPlanFiles } from '../../plan-files.js';
 import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
+import { type ApplyProgress, filePhase, type Phases, runPhases } from '../phases.js';
 
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
   /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
@@ -35,19 +34,19 @@ export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'delet
   readonly check?: ((revoke: readonly string[]) => Promise<void>) | undefined;
 }
 
-/** Like `applyPlanFiles`, and removes the users who are missing from the plan. @throws WizardError `plan-refused` */
-export async function applyWholePlan(
-  workspace: Workspace,
-  { reviewRevocations, check, ...options }: WholePlanOptions,
-): Promise<readonly ApplyStep[]> {
-  const { plan, dir, now } = workspace;
-  await reviewEdits(workspace);
-  const revoke = await usersMissingFromPlan(plan, dir, now());
-  if (revoke.length > 0) await refuseOldPlan(workspace);
-  await check?.(revoke);
-  if (revoke.length > 0) await reviewRevocations(revoke);
-  return applyPlanFiles(workspace, { deletesUsers: true, ...options, revoke });
-}
+/** Writes DIR's files, and removes the users who are missing from the plan. The check throws `plan-refused`. */
+export const wholePlanPhases = ({ reviewRevocations, check, ...options }: WholePlanOptions): Phases => ({
+  async check(workspace) {
+    const { plan, dir, now } = workspace;
+    await reviewEdits(workspace);
+    const revoke = await usersMissingFromPlan(plan, dir, now());
+    if (revoke.length > 0) await refuseOldPlan(workspace);
+    await check?.(revoke);
+    if (revoke.length > 0) await reviewRevocations(revoke);
+    return { revoke };
+  },
+  files: filePhase(options),
+});
 
 /** A plan that lacks both users and members of the running cluster is an old revision, and a revocation is permanent. */
 async function refuseOldPlan(workspace: Workspace): Promise<void> {
@@ -56,16 +55,14 @@ async function refuseOldPlan(workspace: Workspace): Promise<void> {
   if (live.list !== undefined) throwRefusals(await findMissingMembers(workspace, live));
 }
 
-export interface FilesResult {
-  readonly steps: readonly ApplyStep[];
-  /** Whether the portal could not be given changed roles of groups, and will undo them. */
-  readonly isPortalOutdated: boolean;
+export async function applyFilesOnly(workspace: Workspace, options: WholePlanOptions): Promise<ApplyProgress> {
+  await requireCa(workspace.plan, workspace.dir);
+  return runPhases(workspace, { ...wholePlanPhases(options), access: applyAccessOfFiles });
 }
 
-export async function applyFilesOnly(workspace: Workspace, options: WholePlanOptions): Promise<FilesResult> {
+/** Removals and passwords follow from the files. Roles are left to `access apply`, which shows the changes first. */
+async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress): Promise<Partial<ApplyProgress>> {
   const { plan, dir, signal, runtime, report } = workspace;
-  await requireCa(plan, dir);
-  const steps = await applyWholePlan(workspace, options);
   report.done(steps.length === 0 ? `no file in ${dir} needs a change` : `made ${formatChangeCount(steps)} in ${dir}`);
   const install = runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
@@ -77,18 +74,13 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
     );
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) report.say(line);
-  return {
-    steps,
-    isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0),
-  };
+  return { isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0) };
 }
 
 const maxUsersNamed = 10;
 
-async function mayBeServing({ plan, dir, runtime }: Workspace, { serving }: LiveMembers): Promise<boolean> {
-  if (serving.length > 0 || (await hasRun(dir))) return true;
-  return (await runtime.driver.startedMembers(dir)).length > 0 && !(await isStopped(plan, dir));
-}
+const mayBeServing = async (workspace: Workspace, { serving }: LiveMembers): Promise<boolean> =>
+  serving.length > 0 || ((await hasRun(workspace)) && !(await isStopped(workspace.plan, workspace.dir)));
 
 async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, apply: string): Promise<void> {
   const { plan, dir, signal, report } = workspace;
@@ -124,7 +116,7 @@ export async function reportChangesNotInEffect(session: Session, apply: string):
   }
 }
 
-/** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */
+/** Sets passwords in the cluster, if it runs. @returns what was done */
 async function setPasswords(
   plan: Plan,
   dir: string,

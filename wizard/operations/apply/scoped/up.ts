@@ -10,21 +10,44 @@ import type { MemberFault } from '../../../runtime/runtime.js';
 import type { Workspace } from '../../../workspace.js';
 import { warnOfMissingUsers } from '../../credentials/missing-users.js';
 import { printPendingAccess } from '../../credentials/pending-access.js';
-import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { reviewEdits } from '../../edits/lockouts.js';
 import { stopBackgroundPortal } from '../../portal/background.js';
 import { resumePortal } from '../../portal/start.js';
 import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
 import { type Alarms, warnOfAlarms } from '../../start/alarms.js';
 import { startCluster } from '../../start/local.js';
+import { type ApplyProgress, type Phase, recordPhase, runPhases } from '../phases.js';
 
 /**
  * Starts the members on this machine, which keep running, and reports broken ones.
  * @returns those that it started, once a majority is healthy
  */
 export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<readonly StartedMember[]> {
-  const { plan, report, dir, signal } = workspace;
-  await reviewEdits(workspace);
+  const { started } = await runPhases(workspace, {
+    check: reviewEdits,
+    members: () => startMembers(workspace, newCluster),
+    portal: unlessCancelled(resumePortal),
+    records: unlessCancelled(recordPhase),
+    report: unlessCancelled(reportPendingWork),
+  });
+  return started;
+}
+
+/** After Ctrl-C the caller still needs the members, to stop them. */
+const unlessCancelled =
+  (phase: (workspace: Workspace) => Promise<unknown>): Phase =>
+  async (workspace) => {
+    try {
+      workspace.signal.throwIfAborted();
+      await phase(workspace);
+    } catch (error) {
+      if (!workspace.signal.aborted) throw error;
+    }
+  };
+
+/** Applies users and roles too, as soon as the members respond. */
+async function startMembers(workspace: Workspace, newCluster: boolean): Promise<Partial<ApplyProgress>> {
+  const { plan, report, dir } = workspace;
   const {
     started,
     faults,
@@ -48,17 +71,13 @@ export async function startLocalCluster(workspace: Workspace, newCluster = false
     report.warn(`member ${name} is unavailable: ${why}`);
     report.hint(next);
   }
-  try {
-    await resumePortal(workspace);
-    await reconcileUsersAndReport(workspace);
-    await printPendingAccess(workspace);
-    await warnOfUnfinishedRecovery(workspace);
-    await warnOfMissingUsers(workspace);
-  } catch (error) {
-    // After Ctrl-C the caller still needs the members, to stop them.
-    if (!signal.aborted) throw error;
-  }
-  return started;
+  return { started };
+}
+
+async function reportPendingWork(workspace: Workspace): Promise<void> {
+  await printPendingAccess(workspace);
+  await warnOfUnfinishedRecovery(workspace);
+  await warnOfMissingUsers(workspace);
 }
 
 function summary(

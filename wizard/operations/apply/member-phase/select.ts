@@ -6,15 +6,9 @@ import type { MemberPhase } from './phase.js';
 
 /** A cluster that runs although Quorate has never installed it was set up by other means, and may have no SSH. */
 export async function memberPhaseOf({ dir, runtime: { driver } }: Workspace, live: LiveMembers): Promise<MemberPhase> {
-  const isForeign = (await driver.foreignMembers(dir)).length > 0;
-  const hasStarted = (await driver.startedMembers(dir)).length > 0;
-  switch (driver.control) {
-    case 'processes':
-      return isForeign && !hasStarted ? manualMembers : localMembers;
-    case 'ssh':
-      if (isForeign || (live.serving.length > 0 && !hasStarted)) return manualMembers;
-      return (await import('./hosts.js')).hostMembers;
-    case 'none':
-      return manualMembers;
-  }
+  const manager = await driver.manager(dir);
+  if (manager === 'local') return localMembers;
+  const isNew = driver.control === 'ssh' && live.serving.length === 0;
+  const isOwn = (manager === 'ssh' || isNew) && (await driver.foreignMembers(dir)).length === 0;
+  return isOwn ? (await import('./hosts.js')).hostMembers : manualMembers;
 }

@@ -1,0 +1,66 @@
+// The phases of an apply. `apply.ts` selects all of them, and each command in `scoped/` some.
+
+import type { ApplyStep } from '../../artifacts/apply.js';
+import type { PlanEdit } from '../../dir/plan-store.js';
+import type { WizardError } from '../../errors/errors.js';
+import type { StartedMember } from '../../runtime/local/member-process.js';
+import { reopenWorkspace, type Workspace } from '../../workspace.js';
+import { changePlan } from '../change-plan.js';
+import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
+import { applyPlanFiles, type FileOptions } from '../plan-files.js';
+
+/** What the phases so far have found and done. */
+export interface ApplyProgress {
+  /** A phase that may have changed the plan opens it again. */
+  readonly workspace: Workspace;
+  /** The users who were deleted from the plan, once their revocation is accepted. */
+  readonly revoke: readonly string[];
+  readonly steps: readonly ApplyStep[];
+  /** The processes that were started on this machine. */
+  readonly started: readonly StartedMember[];
+  /** The members whose hosts were brought up to date. */
+  readonly deployed: readonly string[];
+  /** Why some members were left out. */
+  readonly incomplete?: WizardError | undefined;
+  /** Whether the portal could not be given changed roles of groups, and will undo them. */
+  readonly isPortalOutdated?: boolean;
+}
+
+export type Phase = (workspace: Workspace, progress: ApplyProgress) => Promise<Partial<ApplyProgress>> | Promise<void>;
+
+const phaseOrder = ['check', 'files', 'members', 'access', 'portal', 'records', 'surroundings', 'report'] as const;
+
+export type Phases = Partial<Record<(typeof phaseOrder)[number], Phase>>;
+
+/**
+ * Continues if some members were left out, because revocations have to take effect even then. Their error is thrown in
+ * the end, also in place of a later one, which it has probably caused.
+ */
+export async function runPhases(workspace: Workspace, selected: Phases): Promise<ApplyProgress> {
+  let progress: ApplyProgress = { workspace, revoke: [], steps: [], started: [], deployed: [] };
+  try {
+    for (const name of phaseOrder) {
+      const result = await selected[name]?.(progress.workspace, progress);
+      progress = { ...progress, ...result };
+    }
+  } catch (error) {
+    throw progress.incomplete ?? error;
+  }
+  if (progress.incomplete !== undefined) throw progress.incomplete;
+  return progress;
+}
+
+/** Makes DIR match the whole plan. @param edit gives the plan file the workspace's plan */
+export const filePhase =
+  (options: Pick<FileOptions, 'passwords' | 'deletesUsers'>, edit?: PlanEdit): Phase =>
+  async (workspace, { revoke }) => {
+    const files = { deletesUsers: true, ...options, revoke };
+    if (edit !== undefined) await changePlan(workspace, { ...files, edit });
+    const steps = edit === undefined ? await applyPlanFiles(workspace, files) : [];
+    return { steps, workspace: await reopenWorkspace(workspace) };
+  };
+
+/** Brings the history and the portal's records up to date with the store. */
+export async function recordPhase(workspace: Workspace): Promise<void> {
+  await reconcileUsersAndReport(workspace);
+}
