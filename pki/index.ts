@@ -117,7 +117,7 @@ export {
   type LeafRequest,
   requireValidAuthority,
 } from './policy/policy.js';
-export { authorityPublicKey } from './token/key.js';
+export { authorityPublicKey, checkTokenLogin } from './token/key.js';
 export { isTokenUri, tokenUriProblems } from './token/uri.js';
 export { canSignAuthorities } from './verify/chain.js';
 export { authorityUsageFindings, type CertificateExpectations, type CertificateUse } from './verify/content.js';

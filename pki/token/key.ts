@@ -87,11 +87,16 @@ interface OpenSession {
   readonly session: Handle;
 }
 
-/**
- * Logs in to the token and finds the key.
- * @throws PkiError `passphrase-needed` and `passphrase-wrong` for the PIN, `token-refused`, `token-failed`
- */
-export async function openTokenKey({ uri: text, pin, create }: TokenLogin): Promise<TokenKey> {
+interface LoggedIn extends OpenSession {
+  readonly uri: TokenUri;
+  readonly where: string;
+}
+
+/** Logs in to the token. The session is closed if `use` throws, and otherwise belongs to it. */
+async function withLogin<Result>(
+  { uri: text, pin, create }: TokenLogin,
+  use: (opened: LoggedIn) => Result,
+): Promise<Result> {
   const uri = parseTokenUri(text);
   const where = `the token ${uri.token.label ?? uri.token.serialNumber ?? uri.text}`;
   if (pin === undefined) {
@@ -102,9 +107,25 @@ export async function openTokenKey({ uri: text, pin, create }: TokenLogin): Prom
   const cryptoki = await loadModule(uri.modulePath);
   const slot = findSlot(cryptoki, uri, where);
   const flags = sessionFlags.serial | (create === undefined ? 0 : sessionFlags.readWrite);
-  const opened = { cryptoki, session: cryptoki.C_OpenSession(slot, flags) };
+  const opened = { cryptoki, session: cryptoki.C_OpenSession(slot, flags), uri, where };
   try {
     signIn(opened, pin, where);
+    return use(opened);
+  } catch (error) {
+    cryptoki.C_CloseSession(opened.session);
+    if (error instanceof PkiError) throw error;
+    throw failed(`${where}: ${error instanceof Error ? error.message : String(error)}`, undefined, error);
+  }
+}
+
+/**
+ * Logs in to the token and finds the key.
+ * @throws PkiError `passphrase-needed` and `passphrase-wrong` for the PIN, `token-refused`, `token-failed`
+ */
+export function openTokenKey(login: TokenLogin): Promise<TokenKey> {
+  const { uri: text, pin, create } = login;
+  return withLogin(login, (opened) => {
+    const { uri, where } = opened;
     const key = findKey(opened, uri, where) ?? (create === undefined ? undefined : generate(opened, uri, create));
     if (key === undefined)
       throw failed(`there is no private key ${nameOf(uri)} on ${where}`, 'pkcs11-tool -O lists its keys');
@@ -115,11 +136,12 @@ export async function openTokenKey({ uri: text, pin, create }: TokenLogin): Prom
       key,
       wantsPinAlways(opened, key) ? pin : undefined,
     );
-  } catch (error) {
-    cryptoki.C_CloseSession(opened.session);
-    if (error instanceof PkiError) throw error;
-    throw failed(`${where}: ${error instanceof Error ? error.message : String(error)}`, undefined, error);
-  }
+  });
+}
+
+/** Only logs in, so the key need not exist yet. @throws as `openTokenKey` does */
+export function checkTokenLogin(login: TokenLogin): Promise<void> {
+  return withLogin(login, ({ cryptoki, session }) => cryptoki.C_CloseSession(session));
 }
 
 function wantsPinAlways({ cryptoki, session }: OpenSession, key: Handle): boolean {
