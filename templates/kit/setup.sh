@@ -68,7 +68,7 @@ wants_renewal() {
 
 set_up_renewal() {
   if wants_renewal; then
-    sh renew.sh --daily </dev/null || warn "automatic renewal does not work yet, so the kit expires within days; to retry: sh $here/renew.sh --daily"
+    sh renew.sh --daily </dev/null || warn "automatic renewal does not work yet, so the kit expires within days; README.md in its folder says how to enable it"
   else
     echo "to renew it automatically, without which it expires within days: sh $here/renew.sh --daily"
   fi
