@@ -48,5 +48,8 @@ test('an invited user keeps access through a cancellation, and prevents it after
   await renew();
   await exits(t, cluster, 2, ...rotateCa);
   await renew();
-  t.regex((await exits(t, cluster, 1, ...cancel)).stderr, /have certificates of the new CA: ann\n/);
+  t.regex(
+    (await exits(t, cluster, 1, ...cancel)).stderr,
+    /have certificates of the new CA: ann; nothing was changed\n/,
+  );
 });
