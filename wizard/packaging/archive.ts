@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { publicMode, replaceFile } from '#pki';
 import { version } from '../version.js';
 import type { Platform } from './contents.js';
-import { placeAtInstallPath, releaseFiles } from './contents.js';
+import { placeAtInstallPath, releaseFiles, relocatableHeader } from './contents.js';
 import { packCompressedTar, parentFolderEntries } from './tar.js';
 
 /** Where an archive puts a version. Older ones stay beside it. */
@@ -16,11 +16,11 @@ export const switchReleaseCommand = (of: string): string =>
   `ln -sfn ${releaseInstallPath(of)}/bin/quorate ${executableLinkPath}`;
 
 /**
- * Builds the release as a .tar.gz to unpack in /. It creates only `releaseInstallPath(version())`;
+ * Builds the release as a .tar.gz that runs where it is unpacked. In /, it creates only `releaseInstallPath(version())`;
  * `switchReleaseCommand` activates it.
  */
 export async function buildReleaseArchive(platform: Platform): Promise<Uint8Array> {
-  const entries = placeAtInstallPath(releaseInstallPath(version()), releaseFiles(platform));
+  const entries = placeAtInstallPath(releaseInstallPath(version()), releaseFiles(platform), relocatableHeader);
   const folders = parentFolderEntries(entries.map((entry) => entry.path)).filter((folder) => folder.path !== 'opt');
   return packCompressedTar([...folders, ...entries]);
 }

@@ -23,8 +23,8 @@ export interface Platform {
 
 const mainPath = 'dist/bundle/main.js';
 
-/** Files shipped besides the bundle, so that an unpacked release can package itself again. */
-const carried = ['package.json', 'LICENSE', 'CHANGELOG.md', 'dist/man/quorate.1'];
+/** Files shipped besides the bundle, for the manual's links, and so that an unpacked release can package itself again. */
+const carried = ['package.json', 'LICENSE', 'CHANGELOG.md', 'CONTRIBUTING.md', 'bench/README.md', 'dist/man/quorate.1'];
 
 /** In a release, beside Quorate's own `LICENSE`. */
 export const nodeLicensePath = 'NODE_LICENSE.txt';
@@ -49,7 +49,7 @@ export function releaseFiles(platform: Platform): TarEntry[] {
   const bundle = prefixEntryPaths('dist/bundle', listFileEntries(dirname(mainScriptPath))).filter(
     ({ path }) => path !== mainPath,
   );
-  const manual = listFileEntries(join(packageRoot, 'docs')).filter(({ path }) => path.endsWith('.md'));
+  const manual = listFileEntries(join(packageRoot, 'docs'));
   return [
     ...platform.files,
     { path: 'bin/quorate', mode: 0o777, target: `../${mainPath}` },
@@ -63,14 +63,28 @@ export function releaseFiles(platform: Platform): TarEntry[] {
 }
 
 /**
- * Places the files of a release under `home` on the target machine. `bin/quorate` refers to its Node.js by absolute
- * path, so it needs no shell, and a running process is unaffected when another version is installed.
+ * A header of `bin/quorate` that finds the release's Node.js wherever it was unpacked, also through symbolic links. The
+ * shell runs the second line, which for Node.js is a string and a comment.
+ */
+export const relocatableHeader = `#!/bin/sh
+':' //; main=$(command -p readlink -f -- "$0") && exec "\${main%/${mainPath}}/bin/node" ${semiSpaceFlag} "$0" "$@"; exit`;
+
+/** A release may be packaged again from any other. */
+const anyHeader = /^#!.*(\n':' \/\/.*)?/;
+
+/**
+ * Places the files of a release under `home` on the target machine. By default `bin/quorate` refers to its Node.js by
+ * absolute path, so it needs no shell, and a running process is unaffected when another version is installed.
  * @param home absolute
  */
-export function placeAtInstallPath(home: string, files: readonly TarEntry[]): TarEntry[] {
+export function placeAtInstallPath(
+  home: string,
+  files: readonly TarEntry[],
+  header = `#!${home}/bin/node ${semiSpaceFlag}`,
+): TarEntry[] {
   const withInterpreter = ({ content = '', ...entry }: TarEntry): TarEntry => ({
     ...entry,
-    content: Buffer.from(content).toString().replace(/^#!.*/, `#!${home}/bin/node ${semiSpaceFlag}`),
+    content: header + Buffer.from(content).toString().replace(anyHeader, ''),
   });
   return files
     .map((entry) => (entry.path === mainPath ? withInterpreter(entry) : entry))

@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { releaseInstallPath, writeReleaseFile } from '../../../wizard/packaging/archive.js';
+import { placeAtInstallPath, relocatableHeader } from '../../../wizard/packaging/contents.js';
 import { checkSelfContained, ownPlatform } from '../../../wizard/packaging/own-platform.js';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../support/folders.js';
@@ -42,6 +43,14 @@ test("the release archive runs without this machine's Node.js and packages", asy
   // Members and commands load these when they first need them.
   const late = "await import('bcrypt'); await import('inquirer'); console.log('loaded')";
   t.is(run('--input-type=module', '--eval', late), 'loaded\n');
+
+  const moved = join(hosts, "ann's programs");
+  renameSync(home, moved);
+  symlinkSync("ann's programs/bin/quorate", join(hosts, 'quorate'));
+  chmodSync(hosts, 0o755);
+  const options = { env: { PATH: hosts }, encoding: 'utf8', cwd: hosts, uid: process.getuid?.() || 65_534 } as const;
+  for (const command of [join(moved, 'bin/quorate'), './quorate', 'quorate'])
+    t.regex(execFileSync(command, ['serve', '--version'], options), /^Quorate Version: /m, command);
 });
 
 test('a Node.js that needs libraries of its own is not copied to hosts', (t) => {
@@ -56,4 +65,10 @@ test('an unknown file extension is a usage error that lists the formats', async 
   const { code, stderr } = await quorate(['program', 'quorate.zip']);
   t.is(code, 2);
   t.regex(stderr, /hint: use \.tar\.gz .*\.deb .*\.image\.tar /);
+});
+
+test('a release that is packaged again from an archive has the same command as the original', (t) => {
+  const files = [{ path: 'dist/bundle/main.js', mode: 0o755, content: '#!/usr/bin/env node\nrun();\n' }];
+  const unpacked = placeAtInstallPath('/', files, relocatableHeader);
+  t.deepEqual(placeAtInstallPath('/opt/a', unpacked), placeAtInstallPath('/opt/a', files));
 });
