@@ -1,12 +1,16 @@
-/** Maps the npm script that started this process to the command that invokes Quorate, for when it is not in PATH. */
-const starters: readonly (readonly [script: RegExp, typed: string])[] = [
-  [/^node dist\/bundle\/main\.js/, 'npm start --'],
-  [/^["']?quorate\b/, 'npx quorate'],
-];
+import { join } from 'node:path';
+import { quoteShellIfNeeded } from '#templates/shell';
+import { mainScriptPath } from '../version.js';
 
+/** Where `npx FILE` or `npx URL` has installed this copy. `npx quorate` would fetch another package, from the registry. */
+const [npxModules] = /^.*[\\/]_npx[\\/]\w+[\\/]node_modules/.exec(mainScriptPath) ?? [];
+
+/** The command that invokes this Quorate, which is not in PATH if npm has started it. */
 export function cliInvocationName(): string {
-  const ran = process.env.npm_lifecycle_script ?? '';
-  return starters.find(([script]) => script.test(ran))?.[1] ?? 'quorate';
+  if (npxModules !== undefined) return quoteShellIfNeeded(join(npxModules, '.bin/quorate'));
+  const script = process.env.npm_lifecycle_script ?? '';
+  if (script.startsWith('node dist/bundle/main.js')) return 'npm start --';
+  return /^["']?quorate\b/.test(script) ? 'npx quorate' : 'quorate';
 }
 
 /**
@@ -15,6 +19,6 @@ export function cliInvocationName(): string {
  */
 export function createCommandRewriter(names: readonly string[]): (text: string) => string {
   const words = [...new Set(names.map((name) => name.split(' ')[0])), 'COMMAND'].join('|');
-  const line = new RegExp(`(?<![\\w./-]|npx )quorate (?=--|(?:${words})\\b)`, 'g');
-  return (text) => text.replace(line, `${cliInvocationName()} `);
+  const line = new RegExp(`(?<![\\w./\\\\-]|npx )quorate (?=--|(?:${words})\\b)`, 'g');
+  return (text) => text.replace(line, () => `${cliInvocationName()} `);
 }

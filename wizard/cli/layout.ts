@@ -27,7 +27,8 @@ export const shortenTimes = (text: string): string =>
   text.replace(/(?<![^\s(])(?<!--\S+ )(\d{4}-\d\d-\d\d)T(\d\d:\d\d):\d\d(?:\.\d+)?Z(?![\w/-]|\.\w)/g, '$1 $2 UTC');
 
 /** What follows a colon up to the end of the line, if it begins like a command. */
-const afterColon = /(?<=:\S* )(?:quorate|npx quorate|npm start --|mv|rm|sudo|chmod|loginctl) (?:(?![,:] ).)+$/;
+const afterColon =
+  /(?<=:\S* )(?:quorate|npx quorate|npm start --|\S*\.bin\/quorate|mv|rm|sudo|chmod|loginctl) (?:(?![,:] ).)+$/;
 /** Prose may follow a command, so it has to end with an option, a path or a quote, or consist of its name. */
 const commandEndings = [
   / --?[a-z][a-z-]*(?: [A-Z\d]\S*)?$/,

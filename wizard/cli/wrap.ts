@@ -20,7 +20,7 @@ export const wrapQuestion = (text: string, indent = 0): string => wrapText(text,
 
 /** From the program to the value of `--dir`, with no punctuation or other command between them. */
 const commandOnDir =
-  /\(?(?:npx quorate|npm start --|quorate)(?: (?!quorate |npm )\S*[^\s,;:])+? --dir (?:\\'|'[^']*'|\S)+/;
+  /\(?(?:npx quorate|npm start --|\S*\.bin\/quorate|quorate)(?: (?!quorate |npm )\S*[^\s,;:])+? --dir (?:\\'|'[^']*'|\S)+/;
 /** Another program's command with an option, after a colon. Where it ends is unknown, so the terminal wraps the rest. */
 const otherCommand = /(?<=: )(?:env|etcdctl|openssl|systemctl|journalctl|kubectl|kubeadm|read)(?: [a-z\d-]+){0,3} -.*/;
 const wordOrCommand = new RegExp(`(?<=^| )(?:${commandOnDir.source}|${otherCommand.source}|[^ ]*)`, 'g');

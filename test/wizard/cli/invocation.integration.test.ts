@@ -1,5 +1,7 @@
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync, symlinkSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import test from 'ava';
+import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { quorate } from '../../support/quorate.js';
 
@@ -26,4 +28,13 @@ test('a path that looks like a quorate command is not rewritten in messages', as
     stderr,
     /^error: there is no plan at \/nowhere\/quorate up\/quorate\.yaml\nhint: npm start -- init --dir '\/nowhere\/quorate up' creates one/,
   );
+});
+
+test("hints of a copy in npx's cache name that copy, and not a package in the registry", async (t) => {
+  const modules = join(temporaryFolder(t), '_npx/0123abcd/node_modules');
+  for (const path of ['package.json', 'dist/bundle']) cpSync(path, join(modules, 'quorate', path), { recursive: true });
+  symlinkSync(resolve('node_modules'), join(modules, 'quorate/node_modules'));
+  const program = join(modules, 'quorate/dist/bundle/main.js');
+  const { stderr } = await quorate(['status', '--dir', '/nowhere'], '', { npm_lifecycle_script: 'quorate' }, program);
+  t.true(stderr.includes(`hint: ${modules}/.bin/quorate init --dir /nowhere`), stderr);
 });

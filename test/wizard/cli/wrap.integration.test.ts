@@ -24,7 +24,12 @@ test('a command at the end of a message is set apart, and not broken', (t) => {
 });
 
 test('a command within a sentence is not separated from its --dir', (t) => {
-  for (const command of ['quorate cert renew --dir prod', "npx quorate up --dir 'a b'", 'npm start -- up --dir a'])
+  for (const command of [
+    'quorate cert renew --dir prod',
+    "npx quorate up --dir 'a b'",
+    'npm start -- up --dir a',
+    '/a/.bin/quorate up --dir a',
+  ])
     t.is(layOutMessage(`run ${command}, then  wait`, page), `run\n${command},\nthen  wait`);
 });
 
