@@ -173,6 +173,9 @@ test('the packed package is small, passes publint, and works as a typed library 
   ];
   const compiled = await execute(process.execPath, [tsc, ...flags], { cwd: folder }).catch((error) => error);
   t.is(compiled.stdout, '');
+  const withLibraries = [tsc, '--noEmit', ...flags.filter((flag) => flag !== '--skipLibCheck')];
+  const checked = await execute(process.execPath, withLibraries, { cwd: folder }).catch((error) => error);
+  t.notRegex(checked.stdout, /^node_modules\/quorate\/dist/m);
   const url = await startMember(t, folder);
   const { stdout } = await execute(process.execPath, ['program.js', url], { cwd: folder });
   t.regex(stdout, /^-----BEGIN CERTIFICATE-----[\s\S]*\n\[Unit\]\nDescription=a member\n[\s\S]*\nvalue: world\ncode: /);
