@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
   schedule:
     - cron: "17 3 * * *"
 
@@ -58,6 +59,9 @@ jobs:
           # Upgrade tests build earlier releases from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: .ci/run
 
   # Every suite at the large size, in parts that fit a job's time limit.
@@ -68,6 +72,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        engine: [included, etcd]
         part: [1, 2, 3, 4, 5, 6, 7, 8]
     container:
       image: node:24-bookworm
@@ -86,6 +91,7 @@ jobs:
           bash .ci/isolated npm test -- --suite=unit,integration,long --part=${{ matrix.part }}/8
         env:
           QUORATE_JUDGES: required
+          QUORATE_TEST_ENGINE: ${{ matrix.engine }}
           QUORATE_TEST_SIZE: large
           QUORATE_TEST_SEED: ${{ github.run_number }}
 

@@ -8,8 +8,20 @@ permissions:
   contents: read
 
 jobs:
+  # Includes the integration suite.
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  # Each architecture is built on its own kind of machine: an image gets that machine's C libraries.
   build:
-    runs-on: ubuntu-24.04
+    needs: ci
+    strategy:
+      matrix:
+        include:
+          - { architecture: x86_64, runner: ubuntu-24.04, files: "quorate-*" }
+          # The npm package and its SBOM are published once.
+          - { architecture: aarch64, runner: ubuntu-24.04-arm, files: "quorate-*-linux-*" }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
@@ -25,10 +37,17 @@ jobs:
       - run: npm ci
       - run: npm test
       - run: npm run release
+      - name: Start a cluster from the archive
+        working-directory: ${{ runner.temp }}
+        run: |
+          tar -xzf "$GITHUB_WORKSPACE"/dist/release/*-linux-${{ matrix.architecture }}.tar.gz
+          ln -s opt/quorate/*/bin/quorate .
+          ./quorate init --yes --dir trial
+          ./quorate down --dir trial
       - uses: actions/upload-artifact@v6
         with:
-          name: release
-          path: dist/release/
+          name: ${{ matrix.architecture }}
+          path: dist/release/${{ matrix.files }}
           if-no-files-found: error
 
   # A job of its own, so that no dependency's code runs with the right to publish.
@@ -41,8 +60,8 @@ jobs:
     steps:
       - uses: actions/download-artifact@v7
         with:
-          name: release
-      - run: sha256sum --check SHA256SUMS
+          merge-multiple: true
+      - run: sha256sum quorate-* >SHA256SUMS
       - run: >-
           gh release create "$GITHUB_REF_NAME" ./* --verify-tag --title "Quorate ${GITHUB_REF_NAME#v}"
           --notes "Before you upgrade, read the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
