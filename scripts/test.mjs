@@ -6,13 +6,7 @@ import { relative, resolve } from 'node:path';
 import { runBatches, summarize, toBatches } from './batches.mjs';
 import { longestFirst, saveDurations } from './durations.mjs';
 import { filesOfSuites, suiteNames } from './suites.mjs';
-import { binOf, exitCodeOf, node, outputOf } from './tools.mjs';
-
-/** @param {string} message @returns {never} */
-function failUsage(message) {
-  process.stderr.write(`error: ${message}\n`);
-  process.exit(2);
-}
+import { binOf, exitCodeOf, failUsage, node, outputOf } from './tools.mjs';
 
 /** Also accepts the compiled file, `dist/test/a.test.js`. */
 function sourcePath(file) {

@@ -48,3 +48,9 @@ export function binOf(name, command = name) {
   const { bin } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   return join(folder, typeof bin === 'string' ? bin : bin[command]);
 }
+
+/** @param {string} message @returns {never} */
+export function failUsage(message) {
+  process.stderr.write(`error: ${message}\n`);
+  process.exit(2);
+}
