@@ -1,8 +1,22 @@
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import type { Etcdctl } from '../support/etcdctl.js';
 import { installAsPredicted } from './dry-run.js';
-import { programOf, withCommandHost } from './quorate.js';
+import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-import { copyInstaller, copyOf, folderWithPlan } from './site.js';
+import { clientOf, copyInstaller, copyOf, folderWithPlan } from './site.js';
+
+/** After the plan has replaced a user, `deploy --keep-access` neither deletes the old one nor adds the new one. */
+async function checkKeptAccess(t: ExecutionContext, admin: Admin, asRoot: Etcdctl): Promise<void> {
+  await admin.done('bootstrap');
+  const plan = join(admin.dir, 'quorate.yaml');
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: app,', 'name: shop,'));
+  const before = await asRoot('user', 'list');
+  t.regex(before, /^app$/m);
+  const output = await admin.done('deploy', '--keep-access', '--yes');
+  t.is(await asRoot('user', 'list'), before, output);
+}
 
 onServers.test('installers continue from an older or a new folder only on request', async (t) => {
   const network = withCommandHost(t, await bootServers(t, 1));
@@ -24,6 +38,7 @@ onServers.test('installers continue from an older or a new folder only on reques
   await copyInstaller(old, host, 'install.sh');
   await t.throwsAsync(host.run('sh install.sh'), { message: /deployed from a newer copy/ });
   await host.run('sh install.sh --recover');
+  await checkKeptAccess(t, old, await clientOf(t, network, old, 'root'));
 
   await copyInstaller(await folderWithPlan(t, network, { engine: 'etcd' }), host, 'fresh.sh');
   await host.run('sh fresh.sh --replace-ca && sh fresh.sh --uninstall');

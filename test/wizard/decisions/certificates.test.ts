@@ -144,3 +144,9 @@ test.serial('a certificate for 30 days is renewed in its last third, and if it i
   t.is(await pendingActions(dir, plan, 20), 'renew renew renew keep');
   t.regex(await pendingActions(dir, plan, -2), /^renew renew renew /);
 });
+
+test.serial('cert issue --organization puts it into the subject', async (t) => {
+  const dir = copyDir(t);
+  await run(t, dir, 'cert issue client ci --organization', 'Example Ltd');
+  t.is(readCertificate(dir, 'issued/client/ci.crt').subject, 'O=Example Ltd\nCN=ci');
+});

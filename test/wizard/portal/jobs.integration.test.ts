@@ -5,7 +5,7 @@ import { generateKeyPair, UnsecuredJWT } from 'jose';
 import { portalLink } from '../../../wizard/operations/portal/contact.js';
 import { curlOptions } from '../../../wizard/operations/portal/script.js';
 import { matchesPattern } from '../../../wizard/portal/enrolment/token.js';
-import { runHere } from '../../support/quorate.js';
+import { quorate, runHere } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { enginesOr } from '../../support/size.js';
@@ -68,6 +68,13 @@ for (const engine of enginesOr('included'))
         { QUORATE_TOKEN: await sign() },
       );
       t.true(await writes({ name: 'ci', folder: join(home, 'job/ci') }), byScript.stderr);
+
+      const piped = { name: 'ci', folder: join(home, 'piped') };
+      const byDescriptor = await quorate(
+        ['join', portalLink(contact, '/'), '--token-fd', '0', '--out', piped.folder],
+        await sign(),
+      );
+      t.true(await writes(piped), byDescriptor.stderr);
 
       await done(t, cluster, 'user', 'remove', 'ci', '--yes');
       t.true(await isRejected(kit));

@@ -19,8 +19,13 @@ for (const engine of enginesOr('included')) {
     async (t) => {
       const portal = await runningPortal(t, { engine });
       const { cluster, home } = portal;
-      const joined = await joining(portal, await portal.invite('ann'));
+      const { link, code } = await portal.invite('ann');
+      const joined = await quorate(
+        ['join', link, '--code-fd', '0', '--device', 'travel-laptop', '--out', join(home, 'ann')],
+        `${code}\n`,
+      );
       t.is(joined.code, 0, joined.stderr);
+      t.regex((await cluster.run(['device', 'list'])).stdout, /ann .*travel-laptop/);
       t.regex(joined.stderr, /read and write keys that begin with \/app\//);
       t.regex(joined.stderr, /^connected to demo as ann$/m);
       const folder = join(home, 'ann');

@@ -178,6 +178,7 @@ test(refuses, 'a copy of the manifest', 'kubelet runs\nmanifest-copy /m1.bak\n',
   run: 'static-pod',
 });
 test(passes, 'a pod without systemd', 'systemd \nkubelet runs\n', { run: 'static-pod' });
+test(refuses, 'a peer port in use', 'other-port 2380\n', /^port 2380 is in use/);
 test(refuses, 'a metrics port in use', 'other-port 22\nother-port 2381\n', /^port 2381 is in use/);
 test(passes, 'a port that only begins like its own', 'other-port 23790\n');
 test(refuses, 'an etcd with keys', 'other-store used\n', /keys have been written to it.*adopt/);

@@ -116,7 +116,7 @@ test('user kit unpacks and tests a packed kit, and overwrites nothing', async (t
   const wrong = await kit('not this one');
   t.is(wrong.code, 1);
   t.regex(wrong.stderr, /wrong passphrase/);
-  const tried = await kit(passphrase);
+  const tried = await quorate(['user', 'kit', file, '--out', out, '--passphrase-fd', '0', '--json'], `${passphrase}\n`);
   t.is(tried.code, 0, tried.stderr);
   const { trials } = JSON.parse(tried.stdout.slice(tried.stdout.indexOf('{'))) as { trials: { outcome: string }[] };
   t.deepEqual(
