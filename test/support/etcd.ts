@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
 import type { TestAuthority } from './certificates.js';
-import { offlineEtcdctl } from './etcdctl.js';
+import { etcdutl } from './etcdctl.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
 
@@ -25,7 +25,7 @@ export interface RealEtcd {
 
 /**
  * The etcd on PATH as a cluster of one, ready to serve; mutual TLS with `authority`, in the clear without.
- * `snapshot`: what `etcdctl snapshot restore` makes of this file. `more`: further flags.
+ * `snapshot`: what `etcdutl snapshot restore` makes of this file. `more`: further flags.
  */
 export async function startEtcd(
   t: ExecutionContext,
@@ -48,7 +48,7 @@ export async function startEtcd(
     '--initial-cluster',
     `judge=${peer}`,
   ];
-  if (snapshot !== undefined) await offlineEtcdctl('snapshot', 'restore', snapshot, ...identity);
+  if (snapshot !== undefined) await etcdutl('snapshot', 'restore', snapshot, ...identity);
   const flags = [
     ...identity,
     '--log-level',

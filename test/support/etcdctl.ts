@@ -3,7 +3,9 @@ import { once } from 'node:events';
 import { cpSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import which from 'which';
 import type { TestCluster } from './local-cluster.js';
+import { execute } from './programs.js';
 
 type CommandLine = readonly [program: string, args: readonly string[]];
 
@@ -38,9 +40,11 @@ export interface EtcdctlResult {
 const denial =
   /etcdserver: (permission denied|user name not found|user name is empty|authentication failed)|authentication failed, password was given/;
 
-// etcdctl retries a rejected handshake, and then reports a timeout. Only gRPC's debug log shows the difference.
-const handshakeFailed = /failed to connect to .* Err: (?!.*(while dialing|context|timeout|timed out)).*Reconnecting/;
-/** With TLS 1.3 or a revocation list, the member closes the connection after the client's handshake is complete. */
+// etcdctl retries a rejected handshake, and then reports a timeout. From 3.5 on, that report has the cause. gRPC's debug
+// log has it at once, and in 3.4 too.
+const handshakeFailed =
+  /(failed to connect to .* Err|latest balancer error): (?!all SubConns|.*(while dialing|context|timeout|timed out|use of closed)).*\n/;
+/** All that 3.4 logs if the member closes the connection after the client's handshake: with TLS 1.3 or a revocation list. */
 const closedAfterHandshake = /loopyWriter\.run returning/;
 const acceptedOrSilent = /Connectivity change to READY|didn't receive server preface in time/;
 const allEndpointsFailed = 'Channel Connectivity change to TRANSIENT_FAILURE';
@@ -123,8 +127,14 @@ export const etcdctlFor =
     return stdout;
   };
 
-/** For commands that need no member, such as `snapshot status`. */
+/** For commands that need no member, such as `help`. */
 export const offlineEtcdctl = etcdctlFor({});
+
+/** `snapshot status` and `snapshot restore` moved from etcdctl to etcdutl in 3.5. */
+export const findEtcdutl = async (): Promise<string> => (await which('etcdutl', { nothrow: true })) ?? 'etcdctl';
+
+export const etcdutl: Etcdctl = async (...args) =>
+  (await execute(await findEtcdutl(), args, { timeout: killAfterMs })).stdout;
 
 /** For commands that may fail: returns stdout and stderr. */
 export const etcdctlWith =

@@ -5,7 +5,7 @@ import { crc32c } from '@node-rs/crc32';
 import test from 'ava';
 import { pageKinds, type Row, readPageHeader } from '../../../cluster/bolt/format.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { offlineEtcdctl } from '../../support/etcdctl.js';
+import { etcdutl } from '../../support/etcdctl.js';
 import { fc } from '../../support/fast-check.js';
 import { judge } from '../../support/required-tools.js';
 import { boltFile, type Content, numbered, readAll, row } from './files.js';
@@ -49,7 +49,7 @@ for (const [what, content] of Object.entries(contents)) {
   // etcdctl reads rows of the bucket `key` as revisions.
   if (content.key !== undefined) continue;
   etcdctl.test(`${what}: etcdctl verifies the file and finds the same rows`, async (t) => {
-    const stdout = await offlineEtcdctl('snapshot', 'status', await boltFile(t, content), '-w', 'json');
+    const stdout = await etcdutl('snapshot', 'status', await boltFile(t, content), '-w', 'json');
     const { hash, totalKey } = JSON.parse(stdout) as { hash: number; totalKey: number };
     t.is(hash, hashOf(content));
     t.is(totalKey, Object.values(content).flat().length);

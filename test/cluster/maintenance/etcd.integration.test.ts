@@ -3,7 +3,7 @@ import { type Revision, revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { leaseMethods } from '../../../cluster/wire/services.js';
 import { startEtcd } from '../../support/etcd.js';
-import { offlineEtcdctl } from '../../support/etcdctl.js';
+import { etcdutl } from '../../support/etcdctl.js';
 import { judge } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { calls, history, saved } from './history.js';
@@ -51,7 +51,7 @@ etcd.test('etcdctl verifies our snapshot, and etcd starts with it', async (t) =>
   for (const stop of [0, half, length]) {
     for (const step of stop === 0 ? [] : history.slice(stop === half ? 0 : half, stop)) await step(ours);
     const file = await saved(t, ours, member.endpoint);
-    const stdout = await offlineEtcdctl('snapshot', 'status', file, '-w', 'json');
+    const stdout = await etcdutl('snapshot', 'status', file, '-w', 'json');
     t.is((JSON.parse(stdout) as { revision: number }).revision, stop === 0 ? 0 : member.kv.revision);
     const restored = await startEtcd(t, undefined, file);
     const theirs = member.client({ endpoints: [restored.endpoint] });

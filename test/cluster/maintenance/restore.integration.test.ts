@@ -12,7 +12,7 @@ import { revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { snapshotStatus } from '../../../cluster/snapshots.js';
 import { startEtcd } from '../../support/etcd.js';
-import { etcdctlFor, offlineEtcdctl } from '../../support/etcdctl.js';
+import { etcdctlFor, etcdutl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { judge } from '../../support/required-tools.js';
@@ -139,7 +139,7 @@ etcd.test('the status of a snapshot file is the same as in etcdctl', async (t) =
     [member.client(), member.endpoint],
   ] as const) {
     const file = await saved(t, client, endpoint);
-    const stdout = await offlineEtcdctl('snapshot', 'status', file, '-w', 'json');
+    const stdout = await etcdutl('snapshot', 'status', file, '-w', 'json');
     const { hash, revision: latest, totalKey, totalSize } = JSON.parse(stdout) as Record<string, number>;
     const status = await snapshotStatus(file);
     t.like(status, { hash, revision: latest, rows: totalKey, size: totalSize, hasDigest: true });

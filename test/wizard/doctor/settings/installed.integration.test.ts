@@ -5,7 +5,7 @@ import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, utimesSync }
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { startEtcd } from '../../../support/etcd.js';
-import { etcdctlFor } from '../../../support/etcdctl.js';
+import { etcdctlFor, etcdutl } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
@@ -87,7 +87,7 @@ withEtcd.test("doctor compares a unit with the member's data", async (t) => {
   const etcd = await startEtcd(t);
   const etcdctl = etcdctlFor({ endpoints: [etcd.endpoint] });
   await etcdctl('snapshot', 'save', join(cwd, 'a.db'));
-  await etcdctl('snapshot', 'restore', join(cwd, 'a.db'), '--data-dir', join(cwd, 'default.etcd'));
+  await etcdutl('snapshot', 'restore', join(cwd, 'a.db'), '--data-dir', join(cwd, 'default.etcd'));
   const [, peer = ''] = /judge, (\S+),/.exec(await etcdctl('member', 'list')) ?? [];
   await etcdctl('member', 'add', 'other', '--learner', '--peer-urls', 'http://127.0.0.1:9');
   // A snapshot commits what the member has buffered.

@@ -6,6 +6,7 @@ import { writeBuckets } from '../../../../cluster/maintenance/maintenance.js';
 import { restoreEtcdSnapshot, summarizeSnapshot } from '../../../../cluster/snapshots.js';
 import { etcdEngine } from '../../../../wizard/engine/etcd.js';
 import { requireReadableData } from '../../../../wizard/engine/restored-data.js';
+import { findEtcdutl } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { judge } from '../../../support/required-tools.js';
 import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
@@ -23,7 +24,7 @@ judge('etcd', 'etcdctl').test(
     const file = await snapshotOfStoppedMember(t, 'etcd');
     const cluster = await etcdCluster(t, 3);
     await cluster.restore(file, [0, 1]);
-    await cluster.restoreWith('etcdctl', file, 2);
+    await cluster.restoreWith(await findEtcdutl(), file, 2);
 
     // etcd 3.6 and later trust these buckets.
     const database = join(cluster.dataDir(1), 'member/snap/db');

@@ -9,7 +9,7 @@ import { updateCrl } from '../../../../wizard/certificates/revoking.js';
 import { type IssueArguments, parseIssueArguments } from '../../../../wizard/certificates/single-request.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { daysAgo } from '../../../support/dates.js';
-import { offlineEtcdctl } from '../../../support/etcdctl.js';
+import { etcdutl } from '../../../support/etcdctl.js';
 import { appliedCluster, isAlive, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { judge } from '../../../support/required-tools.js';
@@ -60,7 +60,7 @@ judge('openssl', 'etcdctl').test('certificates are renewed, a backup is saved, a
   t.is(textOf(cluster, 'issued/server/lb.key'), key);
   await execute('openssl', ['verify', '-CAfile', cluster.at('pki/ca.crt'), cluster.at('issued/server/lb.crt')]);
   const [backup = ''] = readdirSync(cluster.at('backups'));
-  await offlineEtcdctl('snapshot', 'status', cluster.at(`backups/${backup}`));
+  await etcdutl('snapshot', 'status', cluster.at(`backups/${backup}`));
 
   // The clients have taken their new files.
   const previous = stderr.match(/(?<=quorate cert revoke )\w+/g) ?? [];
